@@ -10,7 +10,10 @@ import { rowColorLookup } from './paint'
 import { useRerenderOnChange, useRerenderOnTheme } from './components'
 import { type LeaderboardEntry, leaderboardEntries } from './leaderboardentries'
 
-const maxEntriesForScreen = (): number => (innerWidth < 600 ? 8 : 13)
+const maxParameters = 4 // of a row; its tooltip has all of them
+
+// Rows with many parameters take several lines.
+const maxEntriesForScreen = (parameters: number): number => (innerWidth < 600 || parameters >= maxParameters ? 8 : 13)
 
 export function Leaderboard({ model, importanceOrder }: { model: SweepModel; importanceOrder: string[] }) {
   useRerenderOnChange(model, ['data', 'filter', 'hover', 'select'])
@@ -22,7 +25,7 @@ export function Leaderboard({ model, importanceOrder }: { model: SweepModel; imp
     tuned.filter((c) => model.configurationParameters.includes(c)),
     importanceOrder,
   )
-  const list = leaderboardEntries(model, maxEntriesForScreen())
+  const list = leaderboardEntries(model, maxEntriesForScreen(parameters.length))
   const unlisted = model.fronts
     .flat()
     .filter((s) => model.mask[model.rowOfTrial(s.best_trial!)] && !list.some((x) => x.configuration === s)).length
@@ -39,22 +42,22 @@ export function Leaderboard({ model, importanceOrder }: { model: SweepModel; imp
   // With one seed each, all configurations are contenders, and shading them would say nothing.
   const isContender = (entry: LeaderboardEntry) => !multiObjective && means && entry.configuration?.rival
   const color = rowColorLookup(model)
-  const describeTrial = (row: number) => {
+  const stateLabel = (row: number) => {
     if (kinds[row] === TrialKind.stopped) return 'stopped'
     if (kinds[row] === TrialKind.diverged) return 'diverged'
     if (model.state(row) !== 'finished') return model.state(row)
     if (model.isBaseline(row)) return 'baseline'
     if (model.violatedConstraints(row)) return 'infeasible'
-    if (budget) return `${columnTitle(budget)} ${model.formatCell(budget, row)}`
+    return budget ? `${columnTitle(budget)} ${model.formatCell(budget, row)}` : ''
+  }
+  const describeTrial = (row: number) => {
     const text = (column: Column) =>
       column.texts || column.choices ? model.formatCell(column, row) : formatNumber(column.values[row]!, 3)
-    return parameters
-      .filter((c) => text(c) !== '–')
-      .map((c) => (
-        <span key={c.name}>
-          {columnTitle(c)}={text(c)}
-        </span>
-      ))
+    const values = parameters.filter((c) => c !== budget && text(c) !== '–').map((c) => `${columnTitle(c)}=${text(c)}`)
+    const omitted = values.length - maxParameters
+    return [stateLabel(row), ...values.slice(0, maxParameters), omitted > 0 ? `+${omitted} more` : '']
+      .filter(Boolean)
+      .map((part) => <span key={part}>{part}</span>)
   }
   const gainOverBaseline = (entry: LeaderboardEntry) =>
     model.isBaseline(entry.row) || model.comparesAtCommonStep

@@ -124,6 +124,32 @@ test('a parameter that varies only after the page was opened joins the leaderboa
   )
 })
 
+test('the leaderboard shows or counts every varied parameter at any width', async (t) => {
+  const names = ['patch_size', 'attention_heads', 'class_token_layer', 'learning_rate', 'weight_decay']
+  const parameters = names.map((name) => `${name}: {min: 0.1, max: 0.9}`).join(', ')
+  const command = `command: [sh, -c, 'echo acc=$1', sh, "\${patch_size}"]`
+  submit(
+    'wide',
+    `metric: {name: acc, goal: maximize}\n${command}\nmethod: random\nrun_cap: 4\nparameters: {${parameters}}`,
+  )
+  const page = await newPage(t)
+  await page.goto('/sweep/wide')
+  await page.locator('.status .state', { hasText: 'finished' }).waitFor()
+  const row = region(page, 'Leaderboard').getByRole('listitem').first()
+  await row.filter({ hasText: /^trial \d(\w+=[\d.]+){4}\+1 more/ }).waitFor()
+  for (const width of [1280, 900, 390]) {
+    await page.setViewportSize({ width, height: 900 })
+    const clipped = await row
+      .locator('small, small > span')
+      .evaluateAll((all) =>
+        all
+          .filter((e) => e.scrollHeight > e.clientHeight + 2 || e.scrollWidth > e.clientWidth)
+          .map((e) => e.textContent),
+      )
+    assert.deepEqual(clipped, [], `at ${width} px`)
+  }
+})
+
 const top = async (page, name) => (await region(page, name).boundingBox()).y
 
 test('a ViT counts epochs, its model optimizer steps, and its images follow the analysis', async (t) => {
