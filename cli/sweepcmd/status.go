@@ -33,7 +33,7 @@ import (
 // statusJSON is the output of `swath status --json` and `swath submit --json`.
 type statusJSON struct {
 	apijson.Sweep
-	WaitReasons []string      `json:"waiting,omitempty"` // why no trial can start
+	WaitReasons []string      `json:"waiting,omitempty"` // what the next trial waits for
 	Errors      []string      `json:"errors,omitempty"`  // of the failed trials, each kind once
 	Warnings    []app.Message `json:"warnings,omitempty"`
 	Notes       []string      `json:"notes,omitempty"` // all remarks of the text form, such as on silent workers or backups
@@ -155,7 +155,7 @@ func (a *commands) runStatus(ctx context.Context, sweep string) error {
 	}
 	markIfInterrupted(cl, st)
 	a.printStatus(st, workers, left, &best, summary, violations, describeLastAction(ctx, cl, st.ID), why, progress.FailureLines(ctx, cl, st))
-	if summary != nil && summary.Answer != "" && summary.Table == nil {
+	if summary != nil && summary.Answer != "" && summary.Table == nil && finalScores(st, summary) == "" {
 		width, _ := console.TerminalWidth(a.Stdout)
 		fmt.Fprintln(a.Stdout)
 		if err := summary.WriteConfigurations(a.Stdout, nil, width); err != nil {
@@ -163,6 +163,14 @@ func (a *commands) runStatus(ctx context.Context, sweep string) error {
 		}
 	}
 	return a.printRunningTrials(st, a.sparklines(ctx, cl, st))
+}
+
+// finalScores returns the sentence that replaces the summary of a final model; empty for other sweeps.
+func finalScores(st *sweeps.SweepStatus, summary *analysis.Conclusion) string {
+	if summary == nil || st.Total != 1 {
+		return ""
+	}
+	return summary.FinalScoresSentence()
 }
 
 // describeTimeLeft estimates the remaining time of a sweep; empty if there is no estimate.
@@ -267,7 +275,9 @@ func (a *commands) printStatus(
 	if best.Trial != nil && !st.MayBe.WithholdWinner() && !hasSeveralWinners {
 		printRow("best", "%s:%s", best, best.FormatParameters())
 	}
-	if summary != nil && summary.Answer != "" {
+	if scores := finalScores(st, summary); scores != "" {
+		printRow("summary", "%s", scores)
+	} else if summary != nil && summary.Answer != "" {
 		printRow("summary", "%s", summary.LeadSentence())
 		if summary.Table != nil {
 			printRows("", summary.Table.Lines(width))

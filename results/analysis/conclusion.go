@@ -97,7 +97,7 @@ type Conclusion struct {
 
 // Conclude summarizes a sweep from its trials.
 func Conclude(file *spec.Spec, rows []results.Row) *Conclusion {
-	return ConcludeFor(rankedMetric(file, rows), file, rows)
+	return ConcludeFor(RankedMetric(file, rows), file, rows)
 }
 
 // ConcludeDataset is like [Conclude] for the trials of a dataset that match a filter expression. If some trials were stopped early,

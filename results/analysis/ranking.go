@@ -21,7 +21,7 @@ type Ranking struct{ root *partRanking }
 
 // Rank ranks the trials of a sweep. [Conclude] describes the same ranking.
 func Rank(file *spec.Spec, rows []results.Row) Ranking {
-	return Ranking{rank(rankedMetric(file, rows), file, rows, rolesOf(file, rows))}
+	return Ranking{rank(RankedMetric(file, rows), file, rows, rolesOf(file, rows))}
 }
 
 // RankDataset is like [Rank], but reads only the leading configurations of a large sweep, and those that have a trial in include.
@@ -30,8 +30,12 @@ func RankDataset(d *results.Dataset, include ...int64) (Ranking, error) {
 	return Rank(d.Source().File, rows), err
 }
 
-// rankedMetric returns the metric that orders the configurations: the first objective, or any metric if no trial has reported that.
-func rankedMetric(file *spec.Spec, rows []results.Row) string {
+// RankedMetric returns the metric that orders the configurations: the first objective, or any metric if no trial has reported that.
+// For a final model, it is the main score.
+func RankedMetric(file *spec.Spec, rows []results.Row) string {
+	if score := mainFinalScore(file, rows); score != "" {
+		return score
+	}
 	first := file.Objective
 	if goals := file.Objectives(); len(goals) > 0 {
 		first = goals[0]

@@ -24,6 +24,13 @@ func (d Data) labelWithBaselineSuffix(label string, values []any, rows ...*resul
 	return label + " (baseline)"
 }
 
+// markBaseline makes the baseline's curve dashed and gray, as in the dashboard, so that it is not mistaken for the winner's.
+func (d Data) markBaseline(curve *plot.Series, rows ...*results.Row) {
+	if d.isBaseline(rows...) {
+		curve.Style, curve.Reference = 1, true
+	}
+}
+
 // addBaselineLine draws a dashed line across a scatter plot at the baseline's result, and reports whether there is one.
 func (d Data) addBaselineLine(f *plot.Figure) (added bool) {
 	if d.File.Baseline == nil {

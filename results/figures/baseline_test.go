@@ -30,6 +30,11 @@ func TestBaselineIsMarked(t *testing.T) {
 			t.Fatal(err)
 		}
 		series := curves.Drawing.(plot.Figure).Series
+		for _, s := range series {
+			if isMarked := s.Reference && s.Style == 1; isMarked != (s.Label == label) {
+				t.Errorf("baseline %s: the curve %q is dashed and gray: %t", baseline, s.Label, isMarked)
+			}
+		}
 		if last := series[len(series)-1]; len(series) != 21 || last.Label != label || !strings.Contains(curves.Caption, "the 5 best of 21 configurations and the baseline") {
 			t.Errorf("baseline %s: %d curves, the last is %+v: %s", baseline, len(series), last, curves.Caption)
 		}

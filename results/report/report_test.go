@@ -616,3 +616,28 @@ func TestCurvesAreNamedByTheirUnit(t *testing.T) {
 		}
 	}
 }
+
+func TestReportOfASavedCommand(t *testing.T) {
+	const file = "name: train\ncommand: python train.py\nmethod: random\nrun_cap: 2\nmetric: {name: loss, goal: minimize}\nbaseline: {n: 500}\n" +
+		"parameters: {n: {distribution: q_log_uniform_values, min: 100, max: 1000000, q: 1}}\n"
+	const command = "# swath run --vary n=100..1000000 -- python train.py\n"
+	for comment, title := range map[string]string{command: "Results of train", command + "# Which n?\n": "Which n?", "# swath has guessed the settings\n": "Results of train"} {
+		_, markdown := renderBothFormats(t, sweep(t, comment+file, 2, reports("loss", func(p sweeps.Params) float64 { return float64(p["n"].(int64)) })))
+		for _, want := range []string{"# " + title + "\n", "| n | 100 to 1000000, in multiples of 1", "(log scale) |", "| 500 | 1, baseline"} {
+			if !strings.Contains(markdown, want) {
+				t.Errorf("the report does not say %q:\n%s", want, markdown)
+			}
+		}
+	}
+}
+
+func TestReportOfAFinalModelIsAboutItsScores(t *testing.T) {
+	_, markdown := renderBothFormats(t, sweep(t, "program: train.py\nmethod: grid\nparameters: {lr: {value: 0.1}}\n", 1, func(trial *sweeps.Trial) {
+		for name, value := range map[string]float64{"batch_size": 64, "epoch_time": 2, "test_acc": 0.85} {
+			reports(name, func(sweeps.Params) float64 { return value })(trial)
+		}
+	}))
+	if !strings.Contains(markdown, "The trial ended with test_acc 0.85.") || !strings.Contains(markdown, "| test_acc | trials |") {
+		t.Errorf("the report is not about test_acc:\n%s", markdown)
+	}
+}

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"swath/internal/plural"
 	"swath/results"
 	"swath/results/analysis"
 	"swath/sweeps"
@@ -38,22 +37,9 @@ func (s *Sweep) leadSentence() string {
 	return s.labeledConclusion.LeadSentence()
 }
 
-// finalScores returns the scores of a final model with their last values. It is empty for other sweeps, and after seeds were added.
-func (s *Sweep) finalScores() (scores []string) {
-	if len(s.Rows) != 1 || s.Total != 1 || !results.IsFinalModel(s.File) {
-		return nil
-	}
-	values := s.Rows[0].Metrics
-	for _, name := range results.FinalScores(s.File, s.Catalog, values) {
-		label, factor := s.File.Labels.Of(name)
-		scores = append(scores, label+" "+results.FormatNumber(factor*values[name]))
-	}
-	return scores
-}
-
 // winnerText returns the text about the winner, or explains why there is none.
 func (s *Sweep) winnerText(winner string) string {
-	finished, scores := int(s.summary.Counts.Finished), s.finalScores()
+	finished, scores := int(s.summary.Counts.Finished), s.conclusion.FinalScoresSentence()
 	switch {
 	case len(s.Rows) == 0:
 		return "No trial has started yet."
@@ -63,8 +49,8 @@ func (s *Sweep) winnerText(winner string) string {
 		return "No trial has finished yet."
 	case s.data.Metric == "":
 		return fmt.Sprintf("%s finished, and reported no metric.", pluralize(finished, "trial"))
-	case scores != nil:
-		return "The trial ended with " + plural.JoinAtMost(scores, maxMetrics) + "."
+	case scores != "" && s.Total == 1:
+		return scores
 	case s.MayBe.WithholdWinner():
 		return fmt.Sprintf("The metric is ambiguous: several printed numbers could be %s. The command swath results %s lists the candidates.", s.data.Metric, s.Name)
 	case s.labeledConclusion.Answer == "":

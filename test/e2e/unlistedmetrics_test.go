@@ -194,6 +194,7 @@ func TestFinalModelShowsTheColumnsOfItsSearch(t *testing.T) {
 	}
 	report := filepath.Join(t.TempDir(), "r.md")
 	harness.RunInProcess(t, "report", "s-final", "-o", report, "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "status", "s-final", "--home", home).Want(t, 0).WantStdout(t, "The trial ended with val_acc 0.22, train_loss 0.2, test_acc 0.2, auc 0.72.")
 	if text, err := os.ReadFile(report); err != nil || !strings.Contains(string(text), "**The trial ended with val_acc 0.22, train_loss 0.2, test_acc 0.2, auc 0.72.**") {
 		t.Errorf("the report does not begin with the scores (%v):\n%s", err, text)
 	}

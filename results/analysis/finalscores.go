@@ -1,0 +1,46 @@
+package analysis
+
+import (
+	"maps"
+	"slices"
+
+	"swath/internal/plural"
+	"swath/results"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+const maxFinalScores = 6 // that a sentence lists
+
+// mainFinalScore returns a final model's first score, or else its most relevant metric. It is empty for other sweeps.
+func mainFinalScore(file *spec.Spec, rows []results.Row) string {
+	if !results.IsFinalModel(file) {
+		return ""
+	}
+	for _, r := range rows {
+		names := append(results.FinalScores(file, nil, r.Metrics), sweeps.SortedByRelevance(slices.Collect(maps.Keys(r.Metrics)))...)
+		if len(names) > 0 {
+			return names[0]
+		}
+	}
+	return ""
+}
+
+// FinalScoresSentence lists the last values of a final model's scores. It is empty for other sweeps, and unless there is exactly one trial,
+// which has finished.
+func (c *Conclusion) FinalScoresSentence() string {
+	rows := c.ranking.rows
+	if len(rows) != 1 || rows[0].State != sweeps.TrialFinished || !results.IsFinalModel(c.file) {
+		return ""
+	}
+	values := rows[0].Metrics
+	var scores []string
+	for _, name := range results.FinalScores(c.file, c.Catalog, values) {
+		label, factor := c.file.Labels.Of(name)
+		scores = append(scores, label+" "+results.FormatNumber(factor*values[name]))
+	}
+	if scores == nil {
+		return ""
+	}
+	return "The trial ended with " + plural.JoinAtMost(scores, maxFinalScores) + "."
+}
