@@ -117,6 +117,8 @@ type WaitReason struct {
 	Sentences []string
 	// Starting is true if nothing blocks the sweep: a worker is starting a trial, or the coordinator is choosing the next one.
 	Starting bool
+	// Queued is true if the sweep only waits its turn, because other trials occupy a worker that could run it.
+	Queued bool
 	// PreparationSentences are those of the sentences that say how workers prepare trials, such as by copying data.
 	PreparationSentences []string
 }

@@ -19,7 +19,7 @@ import (
 type event struct {
 	apijson.Event
 	*app.Message               // of a warning or note event
-	WaitReasons  []string      `json:"waiting,omitempty"`  // why no trial can start
+	WaitReasons  []string      `json:"waiting,omitempty"`  // what the next trial waits for
 	Warnings     []app.Message `json:"warnings,omitempty"` // in the last event: all warnings so far
 }
 
@@ -31,7 +31,7 @@ type jsonView struct {
 	lastStatus     apijson.Sweep
 	printedAttempt map[int64]int // by index, the last attempt whose end was printed
 	lastPrintTime  time.Time
-	waitReasons    []string // why no trial can start
+	waitReasons    []string // what the next trial waits for
 	err            error
 
 	mu              sync.Mutex    // any goroutine may warn

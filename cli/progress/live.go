@@ -18,7 +18,33 @@ import (
 // running trial.
 type liveView struct {
 	reporter
-	out *console.Output
+	out          *console.Output
+	queueReasons []string // while the sweep waits its turn
+}
+
+// showWaitReasons shows ordinary queueing among the redrawn lines, so that it disappears when a trial starts.
+func (v *liveView) showWaitReasons(wait sweeps.WaitReason) {
+	if wait.Queued {
+		v.queueReasons = wait.Sentences
+	} else if wait.Starting || len(wait.Sentences) > 0 {
+		v.queueReasons = nil
+		v.reporter.showWaitReasons(wait)
+	}
+}
+
+// queueLines returns the lines that explain the queueing, and forgets them once it is over.
+func (v *liveView) queueLines(p *sweeps.Progress, width int) (lines []string) {
+	if p.Begun > 0 || p.State != sweeps.SweepRunning {
+		v.queueReasons = nil
+	}
+	if len(v.queueReasons) == 0 {
+		return nil
+	}
+	text := queuedHeading + ": " + v.a.WithConnFlags(strings.Join(v.queueReasons, "; "))
+	for _, line := range tabular.Wrap(tabular.Clean(text), width-3) {
+		lines = append(lines, "  "+line)
+	}
+	return lines
 }
 
 func (v *liveView) update(p *sweeps.Progress) error {
@@ -30,6 +56,7 @@ func (v *liveView) update(p *sweeps.Progress) error {
 	if p.State == sweeps.SweepPaused {
 		lines = append(lines, "  paused: "+pauseReason(p))
 	}
+	lines = append(lines, v.queueLines(p, width)...)
 	if best := v.bestSoFar().String(); best != "" && !p.MayBe.WithholdWinner() {
 		lines = append(lines, "  best so far: "+best+":"+v.best.FormatParameters())
 	}
@@ -138,7 +165,7 @@ func longestCurveLength(t *sweeps.Trial) int64 {
 }
 
 // formatLastValue returns the last value of the objective, or of each goal if there are several. Without an objective it is
-// the first metric.
+// the most relevant metric.
 func formatLastValue(t *sweeps.Trial, file *spec.Spec) string {
 	var goals []string
 	for _, goal := range file.ParetoObjectives() {
@@ -152,7 +179,7 @@ func formatLastValue(t *sweeps.Trial, file *spec.Spec) string {
 	name := file.Objective.Name
 	s, ok := t.Metrics[name]
 	if !ok {
-		for _, n := range slices.Sorted(maps.Keys(t.Metrics)) {
+		for _, n := range sweeps.SortedByRelevance(slices.Collect(maps.Keys(t.Metrics))) {
 			name, s = n, t.Metrics[n]
 			break
 		}

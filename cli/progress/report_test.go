@@ -163,3 +163,23 @@ func TestAFailedBaselineMayNeedAValue(t *testing.T) {
 		}
 	}
 }
+
+func TestQueueingLeavesTheLiveViewWhenATrialStarts(t *testing.T) {
+	var stderr bytes.Buffer
+	v := liveView{reporter: reporter{a: NewFollower(app.New("", nil, nil, &stderr))}}
+	wait := sweeps.WaitReason{Queued: true, Sentences: []string{"no slot"}}
+	v.showWaitReasons(wait)
+	v.showWaitReasons(sweeps.WaitReason{}) // the coordinator is not asked every second
+	p := &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{State: sweeps.SweepRunning}}}
+	if lines := v.queueLines(p, 80); len(lines) != 1 || lines[0] != "  queued behind other trials: no slot" || stderr.Len() > 0 {
+		t.Errorf("drew %q, and printed %q", lines, &stderr)
+	}
+	p.Begun = 1
+	if lines := v.queueLines(p, 80); lines != nil {
+		t.Errorf("drew %q while a trial runs", lines)
+	}
+	v.reporter.showWaitReasons(wait)
+	if want := "queued behind other trials:\n  no slot\n"; stderr.String() != want {
+		t.Errorf("a log has %q, want %q", &stderr, want)
+	}
+}

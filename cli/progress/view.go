@@ -91,10 +91,14 @@ func (r *reporter) reloadBestTrial(ctx context.Context, cl *home.Client, id swee
 
 func (r *reporter) catchUp(context.Context, *home.Client, sweeps.SweepID) error { return nil } // reloadBestTrial has counted them
 
+const queuedHeading = "queued behind other trials"
+
 func (r *reporter) showWaitReasons(wait sweeps.WaitReason) {
 	heading := "no trial can start"
 	if wait.Starting {
 		heading = "preparing the next trial"
+	} else if wait.Queued {
+		heading = queuedHeading
 	}
 	if text := strings.Join(wait.Sentences, "\n  "); text != "" && text != r.printedWaitReason {
 		r.printedWaitReason = text

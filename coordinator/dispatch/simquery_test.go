@@ -30,8 +30,8 @@ func (s *sim) query() {
 			}
 			continue
 		}
-		if state.IsStarting(id) && sw.State != sweeps.SweepRunning {
-			s.failf("sweep %s is %v, but is starting trials", id, sw.State)
+		if (state.IsQueued(id) || state.IsStarting(id)) && sw.State != sweeps.SweepRunning {
+			s.failf("sweep %s is %v, but is queued or starting trials", id, sw.State)
 		}
 		if len(next) == 0 {
 			s.failf("nothing explains what sweep %s waits for", id)
@@ -56,7 +56,7 @@ func (s *sim) query() {
 // A new exported method of State must join the simulation, as a query or as a part of the coordinator's loop.
 func TestSimulationCallsEveryMethod(t *testing.T) {
 	called := []string{
-		"CountTrialsOnWorkers", "CurrentUsage", "Explain", "ExplainNext", "HaltReason", "IsCurrentAttempt", "IsIdle", "IsStarting",
+		"CountTrialsOnWorkers", "CurrentUsage", "Explain", "ExplainNext", "HaltReason", "IsCurrentAttempt", "IsIdle", "IsQueued", "IsStarting",
 		"LostWorkers", "QuotaReasons", "RunTime", "StartedTrialCounts", "Workers", // by query
 		"Assign", "Check", "HasMoreWork", "NextWake", "RegisterName", "Restore", "RestoreCordons", "Step", "TakeChanges", "TakeEffects",
 		"RestoreUsage", // the simulation has no quotas of hours
