@@ -25,7 +25,7 @@ func (s *State) IsStarting(id sweeps.SweepID) bool {
 // IsQueued reports whether a sweep only waits its turn: other trials occupy a worker that could run its next trial.
 func (s *State) IsQueued(id sweeps.SweepID) bool {
 	sw := s.sweeps[id]
-	if sw == nil || !s.isDispatching(sw) || sw.machinesPerTrial() > 1 {
+	if sw == nil || !s.isDispatching(sw) || sw.policy.UnreadableReason != "" || sw.machinesPerTrial() > 1 {
 		return false
 	}
 	for _, t := range sw.running {
