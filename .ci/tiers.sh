@@ -27,6 +27,7 @@ owner_of() {
 	test/frameworks/*) say frameworks ;;
 	test/inputs/*) say inputs ;;
 	test/journeys/reboots_*) say system ;; # it takes four minutes
+	test/journeys/cluster_*) say system ;; # it needs a browser
 	test/journeys/slurm_* | test/journeys/containers_*) say system ;;
 	test/journeys/*) say journeys ;;
 	test/kubernetes/*) say kubernetes ;;
