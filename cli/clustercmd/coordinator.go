@@ -7,8 +7,6 @@ import (
 	"log/slog"
 	"net"
 	"os"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,6 +17,7 @@ import (
 	"swath/cli/home"
 	"swath/cli/server"
 	"swath/cli/sshhosts"
+	"swath/internal/plural"
 )
 
 // coordinatorOptions are the flags of `swath coordinator`.
@@ -174,24 +173,14 @@ func (a *commands) warnOfStrandedMembers(s *home.Server, hasListenFlag bool) (er
 	if len(names) == 0 {
 		return nil
 	}
+	const maxListed = 4
 	_, port, _ := net.SplitHostPort(dialed) // it was a connection's address
 	a.Warn("the coordinator accepts only local connections, but %s last connected to it at %s\n"+
-		"hint: restart it with its earlier flags, such as --listen 0.0.0.0:%s, or confirm local use with --listen %s", describeMembers(names), dialed, port, s.Addr)
+		"hint: restart it with its earlier flags, such as --listen 0.0.0.0:%s, or confirm local use with --listen %s", plural.JoinAtMost(names, maxListed), dialed, port, s.Addr)
 	if hasListenFlag {
 		return authority.ForgetDialedAddresses()
 	}
 	return nil
-}
-
-// describeMembers names the members, or only the first few of a large cluster.
-func describeMembers(names []string) string {
-	const shown = 3
-	slices.Sort(names)
-	names = slices.Compact(names)
-	if len(names) <= shown {
-		return strings.Join(names, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
 }
 
 // notifySystemd sends a message to systemd, if it started this process as a service of Type=notify.

@@ -70,12 +70,13 @@ func (a *commands) openDashboard(ctx context.Context, path string, opt uiOptions
 		}
 	}
 	remote, err := a.remoteHomeForDashboard(ctx)
+	prefersHome := a.Config.HomeFirst && home.Exists(a.Config.Home) // it may have only a login
 	switch addr := cmp.Or(a.Config.Coordinator, a.Config.LoginAddress()); {
 	case err != nil:
 		return err
 	case remote != nil:
 		return a.host.ProxyRemoteDashboard(ctx, *remote, show)
-	case addr != "" && !home.IsSSH(addr) && !a.Config.HomeFirst:
+	case addr != "" && !home.IsSSH(addr) && !prefersHome:
 		if isRemote, err := a.openMemberDashboard(ctx, show); isRemote {
 			return err
 		}

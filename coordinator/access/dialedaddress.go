@@ -2,6 +2,7 @@ package access
 
 import (
 	"net"
+	"slices"
 
 	"swath/sweeps"
 )
@@ -40,7 +41,8 @@ func (a *Authority) StrandedMembers(listener string) (names []string, dialed str
 			dialed = max(dialed, m.DialedAddress) // the same one on every call
 		}
 	}
-	return names, dialed
+	slices.Sort(names)
+	return slices.Compact(names), dialed
 }
 
 // ForgetDialedAddresses makes all members count as local until they connect again.

@@ -11,20 +11,24 @@ import (
 	"swath/trainer/datatest"
 )
 
+// readmeCommand returns the README's first swath command that has a given start.
+func readmeCommand(t *testing.T, start string) string {
+	t.Helper()
+	readme, err := os.ReadFile("../../README.md")
+	must(t, err)
+	found := regexp.MustCompile(`(?m)^swath ` + start + `[^#\n]*`).Find(readme)
+	if found == nil {
+		t.Fatalf("the README has no command swath %s", start)
+	}
+	return strings.TrimSpace(string(found))
+}
+
 // The README's path: a coordinator, two workers, and a laptop that logs in, submits the ViT sweep and queries it. The images are generated.
 func TestFromALaptopToTwoWorkers(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, "server", "gpu1", "gpu2")
 	laptop, server, workers := l.laptop, l.servers[0], l.servers[1:]
-	readme, err := os.ReadFile("../../README.md")
-	must(t, err)
-	line := func(start string) string {
-		found := regexp.MustCompile(`(?m)^swath ` + start + `[^#\n]*`).Find(readme)
-		if found == nil {
-			t.Fatalf("the README has no command swath %s", start)
-		}
-		return strings.TrimSpace(string(found))
-	}
+	line := func(start string) string { return readmeCommand(t, start) }
 	withToken := func(start, printed string) string {
 		return strings.Replace(line(start), "TOKEN", regexp.MustCompile(`7420/(\S+)`).FindStringSubmatch(printed)[1], 1)
 	}
