@@ -176,7 +176,8 @@ func (a *commands) warnOfStrandedMembers(s *home.Server, hasListenFlag bool) (er
 	const maxListed = 4
 	_, port, _ := net.SplitHostPort(dialed) // it was a connection's address
 	a.Warn("the coordinator accepts only local connections, but %s last connected to it at %s\n"+
-		"hint: restart it with its earlier flags, such as --listen 0.0.0.0:%s, or confirm local use with --listen %s", plural.JoinAtMost(names, maxListed), dialed, port, s.Addr)
+		"hint: restart it with its earlier flags, such as --listen 0.0.0.0:%s --http 0.0.0.0:7421, or confirm local use with --listen %s",
+		plural.JoinAtMost(names, maxListed), dialed, port, s.Addr)
 	if hasListenFlag {
 		return authority.ForgetDialedAddresses()
 	}

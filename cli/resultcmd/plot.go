@@ -185,7 +185,7 @@ func (a *commands) figureData(ctx context.Context, cl *home.Client, sweep string
 	}
 	a.printResultWarnings(st, st.Name+": ")
 	d.Rows, d.EpochMetrics = found.Rows, st.EpochMetrics
-	d.Metric = cmp.Or(opt.metric, results.DefaultMetric(found.Objective, found.Rows))
+	d.Metric = cmp.Or(opt.metric, analysis.RankedMetric(d.File, found.Rows))
 	d.Conclusion = analysis.Conclude(d.File, found.Rows)
 	if err := d.ReadRanges(st.Sweep, trialRecordReader(ctx, cl, st)); err != nil {
 		return st, d, err

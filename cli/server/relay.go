@@ -174,7 +174,6 @@ func (a *Host) ProxyPeerDashboard(ctx context.Context, show func(url, key string
 	}
 	defer p.Close()
 	p.serveProxy(ctx, home.CoordinatorMachine(dir), http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		r.Header.Set(web.AtRootHeader, "true")
 		forwardToOwnDashboard(dir, w, r)
 	}), show)
 	return nil

@@ -165,8 +165,8 @@ func (f *File) canLeaveToLine(line shell.Line, name string) bool {
 		return false
 	}
 	text := f.Program().Text()
-	for _, variable := range macros.ParamEnvVars(line.Words, sweeps.Params{name: ""}) {
-		variable = strings.TrimSuffix(variable, "=")
+	if variables := macros.ParamEnvVars(line.Words, sweeps.Params{name: ""}); len(variables) > 0 {
+		variable := strings.TrimSuffix(variables[0], "=")
 		if cmp.Or(line.Env[variable], os.Getenv(variable)) != "" {
 			return false
 		}

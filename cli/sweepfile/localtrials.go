@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"swath/cli/console"
 	"swath/cli/home"
@@ -19,6 +20,8 @@ func (f *File) WasSubmittedAs(cl *home.Client, st *sweeps.SweepStatus) bool {
 
 // NoteLocalTrials says how to copy the trials that the file has in this machine's home to the coordinator. name is the file's sweep there.
 func (a *Loader) NoteLocalTrials(ctx context.Context, cl *home.Client, f *File, name string) {
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second) // a suspended run of the home never answers
+	defer cancel()
 	local, err := a.Config.ConnectToHome(ctx, home.ToRead)
 	if local == nil || err != nil {
 		return // the submission does not depend on the home

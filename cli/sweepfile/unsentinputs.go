@@ -26,7 +26,7 @@ func (a *Loader) noteUnsentInputs(ctx context.Context, cl *home.Client, f *File)
 	if len(unsent) == 0 || a.allWorkersUseHome(ctx, cl) {
 		return
 	}
-	a.Note("note: workers do not get %s\nhint: unless they already have the files, set this in the sweep file: data: %s",
+	a.Note("note: workers do not get %s\nhint: if trials only read these files, and the workers lack them, set this in the sweep file: data: %s",
 		plural.List(unsent), yamlList(withoutNestedPaths(slices.Concat(f.Spec.Data, unsent))))
 }
 

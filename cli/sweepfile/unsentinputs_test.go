@@ -24,6 +24,11 @@ func TestUnsentInputs(t *testing.T) {
 		{"copied directory", script, `os.listdir("pets")`, "[]"},
 		{"saved", script, "torch.save(m, 'm.pt')\ntorch.load('m.pt')", "[]"},
 		{"saved through a variable", script, "PATH = 'a.npz'\nnp.savez(PATH)", "[]"},
+		{"variable", script, "TABLE = 'a.npz'\nfit(TABLE)", "[a.npz]"},
+		{"pretrained model", script, "torch.load('m.pt')", "[m.pt]"},
+		{"directory of checkpoints", script, "ckpt_dir = 'checkpoints'\npath = os.path.join(ckpt_dir, 'last.pt')\ntorch.save(m, path)", "[]"},
+		{"resumed model", script, "load('checkpoints/last.pt')\nsave(m, os.path.join('checkpoints', 'last.pt'))", "[]"},
+		{"callbacks", script, "EarlyStopping(path='m.pt')\nTrainingArguments('checkpoints', logging_dir='shards')", "[]"},
 		{"output", script + "outputs: [m.pt]", "keep('m.pt')", "[]"},
 		{"listed", script + "data: [./shards]", `np.load("shards/0.npz")`, "[]"},
 		{"odd name", script, `np.load("x, y.npz")`, `["x, y.npz"]`},
@@ -32,7 +37,7 @@ func TestUnsentInputs(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := writeProject(t, map[string]string{"train.py": c.source})
-			for _, name := range []string{"a.npz", "b.npz", "x, y.npz", "m.pt", "shards/0.npz", "pets/cat/0.png"} {
+			for _, name := range []string{"a.npz", "b.npz", "x, y.npz", "m.pt", "checkpoints/last.pt", "shards/0.npz", "pets/cat/0.png"} {
 				file := filepath.Join(dir, name)
 				if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 					t.Fatal(err)

@@ -21,6 +21,7 @@ func RequireKey(key, addr string, next http.Handler) http.Handler {
 	isKey := func(presented string) bool { return subtle.ConstantTimeCompare([]byte(presented), []byte(key)) == 1 }
 	const refusal = "this dashboard requires the key at the end of the address that swath ui printed"
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		r.Header.Set(AtRootHeader, "true")
 		presented, err := r.Cookie(cookie)
 		switch {
 		case r.Method == http.MethodPost && r.URL.Path == "/api/login":

@@ -11,7 +11,12 @@ import (
 
 func TestAProxyRequiresItsKey(t *testing.T) {
 	var reached string
-	proxy := web.RequireKey("right", "127.0.0.1:7421", http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { reached = r.URL.String() }))
+	proxy := web.RequireKey("right", "127.0.0.1:7421", http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		reached = r.URL.String()
+		if r.Header.Get(web.AtRootHeader) == "" {
+			t.Errorf("the page for %s would look for its script below the browser's path", reached)
+		}
+	}))
 	send := func(method, path, body, cookie string) *httptest.ResponseRecorder {
 		r, w := httptest.NewRequestWithContext(t.Context(), method, path, strings.NewReader(body)), httptest.NewRecorder()
 		r.Header.Set("Content-Type", "application/json")

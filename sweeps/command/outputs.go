@@ -183,6 +183,12 @@ func isOutputPathName(words []string, value string) (output, mayBeInput bool) {
 	return checkpointDirName().MatchString(joined), true
 }
 
+// NamesOutput reports whether the name of an option or a variable says that the script writes to its path.
+func NamesOutput(name, path string) bool {
+	isOutput, _ := isOutputPathName(nameWords(name), path)
+	return isOutput
+}
+
 // mayBePath reports whether a value can name a file.
 func mayBePath(value string) bool {
 	none := slices.Contains([]string{"", "-", "none", "null", "true", "false", "???"}, strings.ToLower(value))

@@ -13,6 +13,9 @@ import (
 
 // This file writes the sweep file of --vary. marks.go reads those of its comments that have a meaning.
 
+// GuessedSettingsComment begins a file whose settings the user must confirm.
+const GuessedSettingsComment = "swath has guessed the settings"
+
 // VaryFile returns a sweep file for the parameters of --vary: a Bayesian search if one is a range, and otherwise a grid.
 func (f Draft) VaryFile(varied []Variation) []byte {
 	var b strings.Builder

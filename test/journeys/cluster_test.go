@@ -29,6 +29,32 @@ parameters:
   epochs: {value: 1}
 `
 
+// chromium opens an address in a real browser, waits for an element with a list, and prints its text. The page keeps a stream open, so it never
+// becomes idle, as --dump-dom would need.
+const chromium = `import json, subprocess, sys, time
+command = 'exec chromium --headless --no-sandbox --remote-debugging-pipe "$0" 3<&0 4>&1 >/dev/null 2>&1'
+browser = subprocess.Popen(["sh", "-c", command, sys.argv[1]], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+
+def call(method, session=None, **params):
+    request = {"id": 1, "method": method, "params": params} | ({"sessionId": session} if session else {})
+    browser.stdin.write(json.dumps(request).encode() + b"\0")
+    browser.stdin.flush()
+    while True:
+        message = json.loads(b"".join(iter(lambda: browser.stdout.read(1) or b"\0", b"\0")))
+        if "id" in message:
+            return message.get("result", {})
+
+text = None
+while not text:
+    time.sleep(0.2)
+    for page in [target for target in call("Target.getTargets")["targetInfos"] if target["type"] == "page"]:
+        session = call("Target.attachToTarget", targetId=page["targetId"], flatten=True).get("sessionId")
+        expression = f"document.querySelector({json.dumps(sys.argv[2] + ':has(li)')})?.innerText"
+        text = text or call("Runtime.evaluate", session, expression=expression).get("result", {}).get("value")
+print(text)
+browser.terminate()
+`
+
 // findHint returns the text that swath has printed in the group of a pattern.
 func findHint(t *testing.T, printed, pattern string) string {
 	t.Helper()
@@ -76,7 +102,8 @@ func TestAFirstSweepOnACluster(t *testing.T) {
 	laptop.ok("swath results pets-2 --group-by worker --format csv").WantStdout(t, "gpu1", "gpu2")
 
 	ui := laptop.start(openDashboard + " pets-2 --no-browser")
-	laptop.await("chromium --headless --no-sandbox --timeout=5000 --dump-dom '" + ui.AwaitStdout(`http://\S+`) + "' | grep 'Leaderboard.*heads'")
+	laptop.write("chromium.py", chromium)
+	laptop.ok("python3 ~/chromium.py '"+ui.AwaitStdout(`http://\S+`)+"' .leaderboard").WantStdout(t, "heads=2", "patch_size=8")
 	laptop.pressCtrlC(ui).Want(t, 0)
 
 	// Which number of heads is best for each patch size, and why did the first sweep fail?
@@ -87,7 +114,7 @@ func TestAFirstSweepOnACluster(t *testing.T) {
 			t.Errorf("the best number of heads for patch size %s is %s, but the table is:\n%s", size, heads, table)
 		}
 	}
-	findHint(t, laptop.ok("swath results pets --group-by error").Out, `(?m)^.*pets.*\s(4)(?:\s|$)`)
+	laptop.ok(`swath results pets --group-by error | awk 'NR > 1 { n += $NF } END { print n, "failed" }'`).WantStdout(t, "4 failed")
 
 	// A restart without the flags would strand the others.
 	server.pressCtrlC(coordinator)

@@ -133,7 +133,7 @@ func TestCleanWithPatternSkipsUnendedSweeps(t *testing.T) {
 	swath := func(args ...string) harness.Outcome {
 		return harness.RunInProcess(t, append(args, "--coordinator", addr)...)
 	}
-	swath("submit", harness.NewGatedSweep(t, "waits", 1, "").File).Want(t, 0)
+	swath("submit", harness.WriteTempFile(t, "s.yaml", patchSweep), "--name", "waits").Want(t, 0)
 
 	const skipped = "skipping waits, which has not ended"
 	swath("clean", "*", "--checkpoints", "--dry-run").Want(t, 0).WantStdout(t, "s: would delete").WantStderr(t, skipped)

@@ -18,7 +18,9 @@ var (
 	stringLiteral = lazyregexp.New(`(?:(\w+)\s*=\s*(?:[\w.]*(?:Path|join)\()?f?)?(?:"([^"\n]*)"|'([^'\n]*)')([\]:]?)`)
 	// writingLine matches a line that may write to the paths in it.
 	writingLine = lazyregexp.New(`.*(?:(?:(?:save|dump|write)\w*|makedirs|mkdir|\.to_\w+|Writer|Logger|FileHandler)\(|,\s*(?:mode\s*=\s*)?["'][wax][bt+]*["']).*`)
-	outputName  = lazyregexp.New(`(?i)(?:^|[_.-])(?:out|output|save|log|result)s?(?:$|[_.-]|dir|file|path)|dirpath`)
+	// readingLine matches a line that may read the paths in it, or that assigns one to a variable. Other calls may save without saying so.
+	readingLine = lazyregexp.New(`(?m)^.*(?i:load|read|open|listdir|glob|walk|folder|dataset|from_)\w*\(.*|^[ \t]*[\w.]+ += .*`)
+	logName     = lazyregexp.New(`(?i)(?:^|[_.-])log`)
 )
 
 // NamedInputs returns the existing paths that the command, its config or the script names, and that the script does not seem to write. They
@@ -26,16 +28,17 @@ var (
 func (p Project) NamedInputs() (names []string) {
 	source := comment().ReplaceAllString(p.source, "")
 	writes := strings.Join(writingLine().FindAllString(source, -1), "\n")
+	reads := strings.Join(readingLine().FindAllString(source, -1), "\n")
 	// isOutput reports whether an option or a variable has a path that the script writes. prefix is what precedes its name in the source.
-	isOutput := func(prefix, name string) bool {
+	isOutput := func(prefix, name, path string) bool {
 		name = strings.ReplaceAll(strings.TrimLeft(name, "-"), "-", "_")
 		use := regexp.MustCompile(prefix + regexp.QuoteMeta(strings.ToValidUTF8(name, "")) + `\b`)
-		return name != "" && (outputName().MatchString(name) || use.MatchString(writes))
+		return name != "" && (command.NamesOutput(name, path) || logName().MatchString(name) || use.MatchString(writes))
 	}
 
 	var paths, written []string
 	for _, s := range p.settings {
-		if s.IsOutput || s.IsSaved || isOutput(`[."']`, s.Name) {
+		if s.IsOutput || s.IsSaved || isOutput(`[."']`, s.Name, s.Path) {
 			written = append(written, p.absolutePath(fixedPart(s.Path)))
 		} else {
 			paths = append(paths, s.Path)
@@ -54,9 +57,9 @@ func (p Project) NamedInputs() (names []string) {
 		})
 		switch {
 		case isKey || isDeclared:
-		case strings.Contains(writes, m[0]) || isOutput(`\b`, variable):
+		case strings.Contains(writes, m[0]) || isOutput(`\b`, variable, text):
 			written = append(written, p.absolutePath(fixedPart(text)))
-		default:
+		case strings.Contains(reads, m[0]):
 			paths = append(paths, text)
 			if beside := filepath.Join(filepath.Dir(code.ScriptPath(p.task)), text); fileio.IsFile(p.absolutePath(beside)) {
 				paths = append(paths, beside)
@@ -67,7 +70,8 @@ func (p Project) NamedInputs() (names []string) {
 	for _, text := range paths {
 		path := p.absolutePath(fixedPart(text))
 		isRelative := !filepath.IsAbs(text) && !strings.HasPrefix(text, "~")
-		isWritten := slices.Contains(written, path) || p.Outputs.Covers(p.name(path))
+		isOwnModel := HasModelName(text) && slices.ContainsFunc(written, func(dir string) bool { return dir != p.Dir && fileio.Contains(dir, path) })
+		isWritten := isOwnModel || slices.Contains(written, path) || p.Outputs.Covers(p.name(path))
 		if isRelative && !isWritten && fileio.Exists(path) && !fileio.Contains(path, p.Dir) {
 			names = append(names, p.name(path))
 		}
