@@ -45,7 +45,7 @@ tune.add_argument("--n", type=int, default=4, choices=[4, 8])
 	"rest.sh":      "python t.py --layers $1 --lr $LR_OF_PAPER \"${@:2}\"\n",
 	"required.py":  "import argparse\np = argparse.ArgumentParser()\np.add_argument('--lr', type=float, required=True)\np.parse_args()\n",
 	"variables.sh": "echo ${LR:-$(cat rate)} $DEPTH\n",
-	"lacking.sh":   "python required.py --other 1 \"$@\"\n",
+	"lacking.sh":   "python required.py --other c.yaml \"$@\"\n",
 	"giving.sh":    "python required.py --lr $RATE \"$@\"\n",
 	"config.sh":    "python t.py --config c.yaml \"$@\"\n",
 	"plain.sh":     "python t.py \"$@\"\n",

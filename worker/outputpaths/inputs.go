@@ -19,8 +19,9 @@ var (
 	// writingLine matches a line that may write to the paths in it.
 	writingLine = lazyregexp.New(`.*(?:(?:(?:save|dump|write)\w*|makedirs|mkdir|\.to_\w+|Writer|Logger|FileHandler)\(|,\s*(?:mode\s*=\s*)?["'][wax][bt+]*["']).*`)
 	// readingLine matches a line that may read the paths in it, or that assigns one to a variable. Other calls may save without saying so.
-	readingLine = lazyregexp.New(`(?m)^.*(?i:load|read|open|listdir|glob|walk|folder|dataset|from_)\w*\(.*|^[ \t]*[\w.]+ += .*`)
-	logName     = lazyregexp.New(`(?i)(?:^|[_.-])log`)
+	readingLine = lazyregexp.New(`(?m)^.*(?i:load|read|open|listdir|glob|walk|folder|dataset|from_)\w*\(.*|` +
+		`^[ \t]*[\w.]+(?::[^=\n]+)? *= *(?:f?["'\[(]|[\w.]*(?:Path|join)\().*[^,\s][ \t\r]*$`)
+	logName = lazyregexp.New(`(?i)(?:^|[_.-])log(?:s|ging)?(?:$|[_.-]|dir|file|path)`)
 )
 
 // NamedInputs returns the existing paths that the command, its config or the script names, and that the script does not seem to write. They
@@ -33,7 +34,7 @@ func (p Project) NamedInputs() (names []string) {
 	isOutput := func(prefix, name, path string) bool {
 		name = strings.ReplaceAll(strings.TrimLeft(name, "-"), "-", "_")
 		use := regexp.MustCompile(prefix + regexp.QuoteMeta(strings.ToValidUTF8(name, "")) + `\b`)
-		return name != "" && (command.NamesOutput(name, path) || logName().MatchString(name) || use.MatchString(writes))
+		return name != "" && (command.NamesOutput(name, path+"/") || logName().MatchString(name) || use.MatchString(writes))
 	}
 
 	var paths, written []string
@@ -59,7 +60,7 @@ func (p Project) NamedInputs() (names []string) {
 		case isKey || isDeclared:
 		case strings.Contains(writes, m[0]) || isOutput(`\b`, variable, text):
 			written = append(written, p.absolutePath(fixedPart(text)))
-		case strings.Contains(reads, m[0]):
+		case strings.Contains(reads, m[0]) || command.IsDataName(variable):
 			paths = append(paths, text)
 			if beside := filepath.Join(filepath.Dir(code.ScriptPath(p.task)), text); fileio.IsFile(p.absolutePath(beside)) {
 				paths = append(paths, beside)
