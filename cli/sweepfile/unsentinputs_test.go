@@ -27,6 +27,7 @@ func TestUnsentInputs(t *testing.T) {
 		{"variable", script, "TABLE = 'a.npz'\nfit(TABLE)", "[a.npz]"},
 		{"typed variable", script, "logits: str='a.npz'\r\nfit(logits)", "[a.npz]"},
 		{"output variable", script, "OUT = 'shards'\nkeep(OUT)", "[]"},
+		{"argument", script, "fit('a.npz', 'm.pt')", "[a.npz]"},
 		{"pretrained model", script, "torch.load('m.pt')", "[m.pt]"},
 		{"directory of checkpoints", script, "ckpt_dir = 'checkpoints'\npath = os.path.join(ckpt_dir, 'last.pt')\ntorch.save(m, path)", "[]"},
 		{"resumed model", script, "load('checkpoints/last.pt')\nsave(m, os.path.join('checkpoints', 'last.pt'))", "[]"},

@@ -130,7 +130,8 @@ func TestTheFileOfVary(t *testing.T) {
 		{"n=4,8", "python twice.py", noBaseline},
 		{"layers=1..99", "python t.py --config c.yaml", unchangedLine},
 		{"layers=1..99", "python h.py -cn other", unchangedLine},
-		{"lr=0..1 tag=a,b", "python t.py", "\nbaseline: {lr: 0.5}"},
+		{"lr=0..1 tag=a,b", "python t.py", noBaseline},
+		{"lr=0..1 layers=1,2", "python own.py --lr 0.5", "\nbaseline: {lr: 0.5}"},
 	} {
 		draft := spec.Draft{Command: c.line}
 		script := code.MacroValues(dir, taskOfLine(dir, strings.Fields(c.line))).Program

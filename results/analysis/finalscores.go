@@ -1,30 +1,12 @@
 package analysis
 
 import (
-	"maps"
-	"slices"
-
 	"swath/internal/plural"
 	"swath/results"
 	"swath/sweeps"
-	"swath/sweeps/spec"
 )
 
 const maxFinalScores = 6 // that a sentence lists
-
-// mainFinalScore returns a final model's first score, or else its most relevant metric. It is empty for other sweeps.
-func mainFinalScore(file *spec.Spec, rows []results.Row) string {
-	if !results.IsFinalModel(file) {
-		return ""
-	}
-	for _, r := range rows {
-		names := append(results.FinalScores(file, nil, r.Metrics), sweeps.SortedByRelevance(slices.Collect(maps.Keys(r.Metrics)))...)
-		if len(names) > 0 {
-			return names[0]
-		}
-	}
-	return ""
-}
 
 // FinalScoresSentence lists the last values of a final model's scores. It is empty for other sweeps, and unless there is exactly one trial,
 // which has finished.

@@ -2,6 +2,7 @@ package analysis
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -41,6 +42,20 @@ func RankedMetric(file *spec.Spec, rows []results.Row) string {
 		first = goals[0]
 	}
 	return results.DefaultMetric(first, rows)
+}
+
+// mainFinalScore returns a final model's first score, or else its most relevant metric. It is empty for other sweeps.
+func mainFinalScore(file *spec.Spec, rows []results.Row) string {
+	if !results.IsFinalModel(file) {
+		return ""
+	}
+	for _, r := range rows {
+		names := append(results.FinalScores(file, nil, r.Metrics), sweeps.SortedByRelevance(slices.Collect(maps.Keys(r.Metrics)))...)
+		if len(names) > 0 {
+			return names[0]
+		}
+	}
+	return ""
 }
 
 // parts returns the ranking of each part; none if the sweep has no objective with a value.

@@ -64,7 +64,11 @@ func TestAnInterruptedSweepIsDeletedByItsExactName(t *testing.T) {
 		do := func(more ...string) harness.Outcome {
 			return harness.RunInProcess(t, slices.Concat(strings.Fields(command), more, []string{"--home", home})...)
 		}
-		do("s*", "--yes").Want(t, 2)
+		if byPattern := do("s*", "--yes"); command == "rm" {
+			byPattern.Want(t, 2)
+		} else {
+			byPattern.Want(t, 0).WantStderr(t, "skipping s")
+		}
 		do("s").Want(t, 2) // not confirmed
 		harness.RunInProcess(t, "ls", "--home", home).Want(t, 0).WantStdout(t, "interrupted")
 		do("s", "--yes").Want(t, 0).WantStdout(t, want)

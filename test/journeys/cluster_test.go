@@ -11,7 +11,7 @@ import (
 	"swath/trainer/datatest"
 )
 
-// ownViT reads a folder that only the laptop has.
+// ownViT reads a directory that only the laptop has.
 const ownViT = `name: pets
 trainer: vit
 method: grid

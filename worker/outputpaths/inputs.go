@@ -19,7 +19,7 @@ var (
 	// writingLine matches a line that may write to the paths in it.
 	writingLine = lazyregexp.New(`.*(?:(?:(?:save|dump|write)\w*|makedirs|mkdir|\.to_\w+|Writer|Logger|FileHandler)\(|,\s*(?:mode\s*=\s*)?["'][wax][bt+]*["']).*`)
 	// readingLine matches a line that may read the paths in it, or that assigns one to a variable. Other calls may save without saying so.
-	readingLine = lazyregexp.New(`(?m)^.*(?i:load|read|open|listdir|glob|walk|folder|dataset|from_)\w*\(.*|` +
+	readingLine = lazyregexp.New(`(?m)^.*(?i:load|read|open|listdir|glob|walk|ImageFolder|dataset|from_)\w*\(.*|` +
 		`^[ \t]*[\w.]+(?::[^=\n]+)? *= *(?:f?["'\[(]|[\w.]*(?:Path|join)\().*[^,\s][ \t\r]*$`)
 	logName = lazyregexp.New(`(?i)(?:^|[_.-])log(?:s|ging)?(?:$|[_.-]|dir|file|path)`)
 )
@@ -60,7 +60,7 @@ func (p Project) NamedInputs() (names []string) {
 		case isKey || isDeclared:
 		case strings.Contains(writes, m[0]) || isOutput(`\b`, variable, text):
 			written = append(written, p.absolutePath(fixedPart(text)))
-		case strings.Contains(reads, m[0]) || command.IsDataName(variable):
+		case strings.Contains(reads, m[0]) || command.IsDataName(variable) || p.isDataFile(text):
 			paths = append(paths, text)
 			if beside := filepath.Join(filepath.Dir(code.ScriptPath(p.task)), text); fileio.IsFile(p.absolutePath(beside)) {
 				paths = append(paths, beside)
@@ -79,6 +79,12 @@ func (p Project) NamedInputs() (names []string) {
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
+}
+
+// isDataFile reports whether a path is a file that no trial is likely to write.
+func (p Project) isDataFile(name string) bool {
+	path, stem := p.absolutePath(name), strings.TrimSuffix(name, filepath.Ext(name))
+	return fileio.IsFile(path) && !IsModel(path) && !logName().MatchString(name) && !command.NamesOutput(stem, name)
 }
 
 // fixedPart returns a path, or the directory before its first wildcard or placeholder.
