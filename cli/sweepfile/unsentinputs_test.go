@@ -31,7 +31,7 @@ func TestUnsentInputs(t *testing.T) {
 		{"pretrained model", script, "torch.load('m.pt')", "[m.pt]"},
 		{"directory of checkpoints", script, "ckpt_dir = 'checkpoints'\npath = os.path.join(ckpt_dir, 'last.pt')\ntorch.save(m, path)", "[]"},
 		{"resumed model", script, "load('checkpoints/last.pt')\nsave(m, os.path.join('checkpoints', 'last.pt'))", "[]"},
-		{"callbacks", script, "stopper = EarlyStopping(\n  path='m.pt',\n)\nargs = TrainingArguments('checkpoints', logging_dir='shards')", "[]"},
+		{"callbacks", script, "stopper = EarlyStopping(\n  path='m.pt')\nargs = TrainingArguments('checkpoints', logging_dir='shards')", "[]"},
 		{"output", script + "outputs: [m.pt]", "keep('m.pt')", "[]"},
 		{"listed", script + "data: [./shards]", `np.load("shards/0.npz")`, "[]"},
 		{"odd name", script, `np.load("x, y.npz")`, `["x, y.npz"]`},

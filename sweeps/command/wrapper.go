@@ -186,7 +186,7 @@ func (p *Program) CanOmit(name string) bool {
 	}
 	_, isSetByWrapper := p.GivenWords(nil, name)
 	mayComeFromWrapper := p.WrapperMaySetValues() && (isSetByWrapper || p.MayHideValue(nil, name))
-	getsNone := o.Default == "" && o.Switch == nil && !p.MayHideValue(nil, name)
+	getsNone := o.Default == "" && o.null == nullOmitted && !p.MayHideValue(nil, name)
 	if o.IsPositional || (o.Required && !mayComeFromWrapper) || getsNone {
 		return false
 	}

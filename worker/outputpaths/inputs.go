@@ -20,7 +20,7 @@ var (
 	writingLine = lazyregexp.New(`.*(?:(?:(?:save|dump|write)\w*|makedirs|mkdir|\.to_\w+|Writer|Logger|FileHandler)\(|,\s*(?:mode\s*=\s*)?["'][wax][bt+]*["']).*`)
 	// readingLine matches a line that may read the paths in it, or that assigns one to a variable. Other calls may save without saying so.
 	readingLine = lazyregexp.New(`(?m)^.*(?i:load|read|open|listdir|glob|walk|ImageFolder|dataset|from_)\w*\(.*|` +
-		`^[ \t]*[\w.]+(?::[^=\n]+)? *= *(?:f?["'\[(]|[\w.]*(?:Path|join)\().*[^,\s][ \t\r]*$`)
+		`^(?:[\w.]+|[ \t]*[\w.]+(?::[^=\n]+| +))= *(?:f?["'\[(]|[\w.]*(?:Path|join)\().*[^,\s][ \t\r]*$`)
 	logName = lazyregexp.New(`(?i)(?:^|[_.-])log(?:s|ging)?(?:$|[_.-]|dir|file|path)`)
 )
 
