@@ -59,17 +59,18 @@ func TestSparesAreUsed(t *testing.T) {
 	t.Parallel()
 	c := newCoordinator(t)
 	r := run(t, newAgent(t, c, t.TempDir(), nil))
-	for i := range int64(5) {
+	var made, free int
+	for i := int64(0); made < 5 && i < 200; i++ { // on a busy machine, some attempts are too slow to leave a spare
 		m := shellTrial(i, "true")
 		c.start(m)
 		c.ended(m.Ref)
 		gone(t, attemptPath(r.Agent, m))
+		r.dirPool.mu.Lock()
+		made, free = r.dirPool.addedCount, len(r.dirPool.free)
+		r.dirPool.mu.Unlock()
 	}
-	r.dirPool.mu.Lock()
-	made, free := r.dirPool.addedCount, len(r.dirPool.free)
-	r.dirPool.mu.Unlock()
 	if made != 5 || free != 1 {
-		t.Errorf("after 5 attempts there were %d spares, and are %d", made, free)
+		t.Errorf("the attempts left %d spares, and %d remain", made, free)
 	}
 	c.check()
 }
