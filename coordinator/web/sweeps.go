@@ -208,6 +208,7 @@ func parameterRole(file *spec.Spec, name string) string {
 
 // parametersOf describes the parameters of a file. sw is nil for a file that was not submitted.
 func parametersOf(sw *sweeps.Sweep, file *spec.Spec, described []spec.ParameterInfo) []parameter {
+	scales := spec.TriedScales(sw, file)
 	list := []parameter{}
 	configurations := file.Configurations()
 	for _, p := range described {
@@ -218,7 +219,7 @@ func parametersOf(sw *sweeps.Sweep, file *spec.Spec, described []spec.ParameterI
 			Varies:       p.Distribution != spec.Constant && p.Size != 1,
 			Role:         parameterRole(file, p.Name),
 			Output:       configurations.IsOutputPath(p.Name, nil),
-			Scale:        spec.TriedScale(sw, file, p.Name),
+			Scale:        scales[p.Name],
 		})
 	}
 	return list

@@ -28,9 +28,9 @@ type Data struct {
 	// MaxTrialsPerCurve limits the trials whose series are read for one mean curve; 0 means no limit.
 	MaxTrialsPerCurve int
 
-	sweep          *sweeps.Sweep   // see ReadRanges
-	definingTrials []*sweeps.Trial // see ReadRanges
-	cache          *cache          // see WithCache
+	triedScales    map[string]spec.Scale // see ReadRanges
+	definingTrials []*sweeps.Trial       // see ReadRanges
+	cache          *cache                // see WithCache
 }
 
 // Figure is a drawing with its caption.
@@ -314,7 +314,7 @@ func categoricalAxis(name string, values []any) (plot.Axis, func(v any) float64)
 // ReadRanges finds the ranges that File lacks, for the scales of axes: those of its earlier versions, and those that the first trials of
 // a define-by-run sweep have defined.
 func (d *Data) ReadRanges(sw *sweeps.Sweep, records func(trials []int64) ([]*sweeps.Trial, error)) (err error) {
-	d.sweep = sw
+	d.triedScales = spec.TriedScales(sw, d.File)
 	if !d.File.DefineByRun {
 		return nil
 	}
@@ -329,7 +329,7 @@ func (d *Data) ReadRanges(sw *sweeps.Sweep, records func(trials []int64) ([]*swe
 
 // hasLogScale reports whether the sweep searched a parameter on a log scale. For a parameter without a range, its ascending values decide.
 func (d Data) hasLogScale(name string, numbers []float64) bool {
-	if scale := cmp.Or(spec.TriedScale(d.sweep, d.File, name), d.File.SuggestedScale(d.definingTrials, name)); scale != "" {
+	if scale := cmp.Or(d.triedScales[name], d.File.SearchScale(name), d.File.SuggestedScale(d.definingTrials, name)); scale != "" {
 		return scale == spec.LogScale
 	}
 	return isLogSpaced(numbers)

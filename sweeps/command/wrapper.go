@@ -185,8 +185,9 @@ func (p *Program) CanOmit(name string) bool {
 		return p.wrappedProgram == nil || p.variables[strings.ToLower(name)] != ""
 	}
 	_, isSetByWrapper := p.GivenWords(nil, name)
-	mayComeFromWrapper := p.WrapperMaySetValues() && (isSetByWrapper || p.MayHideValue(nil, name))
-	getsNone := o.Default == "" && o.null == nullOmitted && !p.MayHideValue(nil, name)
+	mayBeHidden := p.MayHideValue(nil, name)
+	mayComeFromWrapper := p.WrapperMaySetValues() && (isSetByWrapper || mayBeHidden)
+	getsNone := o.Default == "" && o.null == nullOmitted && !mayBeHidden
 	if o.IsPositional || (o.Required && !mayComeFromWrapper) || getsNone {
 		return false
 	}

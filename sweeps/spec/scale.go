@@ -38,19 +38,22 @@ func (s *Spec) SearchScale(name string) Scale {
 	return ""
 }
 
-// TriedScale is like [Spec.SearchScale], but covers all versions of a sweep's file. A log scale in any version decides, because its
+// TriedScales returns [Spec.SearchScale] by parameter, for all versions of a sweep's file. A log scale in any version decides, because its
 // trials remain after the range was narrowed. sw may be nil.
-func TriedScale(sw *sweeps.Sweep, latest *Spec, name string) Scale {
-	scale := latest.SearchScale(name)
-	if sw == nil {
-		return scale
+func TriedScales(sw *sweeps.Sweep, latest *Spec) map[string]Scale {
+	versions := []fileVersion{{file: latest}}
+	if sw != nil {
+		versions = append(versions, fileVersions(sw, latest)...)
 	}
-	for _, v := range fileVersions(sw, latest) {
-		if earlier := v.file.SearchScale(name); scale == "" || earlier == LogScale {
-			scale = earlier
+	scales := map[string]Scale{}
+	for _, v := range versions {
+		for _, p := range v.file.Space.params {
+			if scale := v.file.SearchScale(p.name()); scales[p.name()] == "" || scale == LogScale {
+				scales[p.name()] = scale
+			}
 		}
 	}
-	return scale
+	return scales
 }
 
 // SuggestedScale is like [Spec.SearchScale] for a parameter that the trials of a define-by-run sweep define.

@@ -43,11 +43,11 @@ func TestNarrowedRangeKeepsLogScale(t *testing.T) {
 		t.Fatal(err)
 	}
 	sw := &sweeps.Sweep{Next: 20}
-	if got := TriedScale(sw, latest, "x"); got != LinearScale {
+	if got := TriedScales(sw, latest)["x"]; got != LinearScale {
 		t.Errorf("a narrow range has the scale %q", got)
 	}
 	sw.Versions = append(sw.Versions, sweeps.Version{Source: fileWithRange("bayes", "{min: 0.0001, max: 0.1}"), File: "sweep.yaml", Next: 10})
-	if got := TriedScale(sw, latest, "x"); got != LogScale {
+	if got := TriedScales(sw, latest)["x"]; got != LogScale {
 		t.Errorf("a range that was wide has the scale %q", got)
 	}
 }

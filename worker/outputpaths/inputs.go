@@ -33,8 +33,11 @@ func (p Project) NamedInputs() (names []string) {
 	// isOutput reports whether an option or a variable has a path that the script writes. prefix is what precedes its name in the source.
 	isOutput := func(prefix, name, path string) bool {
 		name = strings.ReplaceAll(strings.TrimLeft(name, "-"), "-", "_")
+		if name == "" {
+			return false
+		}
 		use := regexp.MustCompile(prefix + regexp.QuoteMeta(strings.ToValidUTF8(name, "")) + `\b`)
-		return name != "" && (command.NamesOutput(name, path+"/") || logName().MatchString(name) || use.MatchString(writes))
+		return command.NamesOutput(name, path+"/") || logName().MatchString(name) || use.MatchString(writes)
 	}
 
 	var paths, written []string
