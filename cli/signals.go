@@ -51,6 +51,7 @@ func watchSignals(holdsTrials func() bool) (ctx context.Context, stop context.Ca
 type shutdownPolicy struct {
 	holdsTrials, inTerminal     func() bool
 	firstSignal, firstInterrupt time.Time
+	hasHungUp                   bool
 }
 
 // mustExitAfter records a signal, and reports whether the process must exit immediately.
@@ -59,6 +60,12 @@ type shutdownPolicy struct {
 // then would lose the checkpoints that trials are still saving, so only a user's second Ctrl-C ends a process that holds trials.
 // Any other process has nothing to lose, and may be blocked in a call that ignores its context.
 func (s *shutdownPolicy) mustExitAfter(sig os.Signal, now time.Time) bool {
+	if sig == syscall.SIGHUP {
+		if s.hasHungUp {
+			return false // the shell and the kernel both report one closed terminal, possibly seconds apart
+		}
+		s.hasHungUp = true
+	}
 	if s.firstSignal.IsZero() {
 		s.firstSignal = now
 	}

@@ -26,6 +26,10 @@ func TestSignalsThatForceAnExit(t *testing.T) {
 		{"timeout in a terminal", true, true, signals{interrupt, interrupt}, time.Millisecond, false},
 		{"no trials", false, false, signals{term, term}, repeatWindow, true},
 		{"no trials, timeout", false, false, signals{term, term}, time.Millisecond, false},
+		{"closed terminal", true, true, signals{hangup, hangup}, time.Minute, false},
+		{"no trials, closed terminal", false, false, signals{hangup, hangup}, time.Minute, false},
+		{"no trials, SIGTERM after a closed terminal", false, false, signals{hangup, hangup, term}, time.Minute, true},
+		{"no trials, closed terminal after Ctrl-C", false, true, signals{interrupt, hangup}, time.Minute, true},
 		{"no trials, warnings", false, false, signals{warning, warning}, time.Minute, false},
 	} {
 		s := shutdownPolicy{holdsTrials: func() bool { return test.trials }, inTerminal: func() bool { return test.terminal }}

@@ -1,10 +1,12 @@
 package console
 
 import (
+	"errors"
 	"io"
 	"os"
 	"strings"
 	"sync"
+	"syscall"
 
 	"golang.org/x/term"
 
@@ -28,8 +30,27 @@ func NewFakeTerminal(w io.Writer, width, height int) *Output {
 	return &Output{w: w, size: func() (int, int) { return width, height }}
 }
 
-// Write prints b above the live lines.
+// Write prints b above the live lines. It discards b if the terminal has closed, because only SIGHUP decides whether a
+// logout ends a command.
 func (o *Output) Write(b []byte) (int, error) {
+	n, err := o.writeAboveLiveLines(b)
+	if errors.Is(err, syscall.EIO) && isCharacterDevice(o.w) { // for a file, the same error means that data is lost
+		return len(b), nil
+	}
+	return n, err
+}
+
+// isCharacterDevice also recognizes a terminal that has closed, which TerminalSize does not.
+func isCharacterDevice(w io.Writer) bool {
+	f, isFile := w.(*os.File)
+	if !isFile {
+		return false
+	}
+	info, err := f.Stat()
+	return err == nil && info.Mode()&os.ModeCharDevice != 0
+}
+
+func (o *Output) writeAboveLiveLines(b []byte) (int, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if len(o.liveLines) == 0 {
@@ -71,10 +92,12 @@ func (o *Output) eraseSequence(width int) string {
 	return strings.Repeat("\x1b[A", rows) + "\r\x1b[J"
 }
 
-// TerminalWidth reports whether w is a terminal, and how wide it is.
+// TerminalWidth reports whether w is a terminal, and how wide it is. Otherwise the width is 0, which means no limit.
 func TerminalWidth(w io.Writer) (width int, isTerminal bool) {
-	width, _, isTerminal = TerminalSize(w)
-	return width, isTerminal
+	if width, _, isTerminal := TerminalSize(w); isTerminal {
+		return width, true
+	}
+	return 0, false
 }
 
 // SanitizingWriter returns a writer for text that users supplied, and the width of w if it is a terminal. Escape
@@ -92,7 +115,8 @@ func CanRedraw(w io.Writer) bool {
 	return isTerminal && os.Getenv("TERM") != "dumb"
 }
 
-// TerminalSize reports whether w is a terminal, and its size in characters.
+// TerminalSize reports whether w is a terminal, and its size in characters. The size is always positive, because a
+// terminal may close while a command draws on it, and some, such as serial lines, report no size.
 func TerminalSize(w io.Writer) (width, height int, isTerminal bool) {
 	if o, isOutput := w.(*Output); isOutput {
 		if o.size != nil {
@@ -102,12 +126,12 @@ func TerminalSize(w io.Writer) (width, height int, isTerminal bool) {
 		return TerminalSize(o.w)
 	}
 	f, ok := w.(*os.File)
-	if !ok || !term.IsTerminal(int(f.Fd())) {
-		return 0, 0, false
+	isTerminal = ok && term.IsTerminal(int(f.Fd()))
+	if isTerminal {
+		width, height, _ = term.GetSize(int(f.Fd())) // 0 after an error
 	}
-	width, height, err := term.GetSize(int(f.Fd()))
-	if err != nil || width <= 0 || height <= 0 {
-		return 80, 24, true // some terminals, such as serial lines, do not report a size
+	if width <= 0 || height <= 0 {
+		return 80, 24, isTerminal
 	}
 	return width, height, true
 }

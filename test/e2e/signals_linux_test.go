@@ -87,6 +87,7 @@ func TestSecondSignalDoesNotEndASave(t *testing.T) {
 		{"INT TERM", "worker", syscall.SIGINT, syscall.SIGTERM},
 		{"TERM INT", "run", syscall.SIGTERM, syscall.SIGINT},
 		{"INT INT", "run", syscall.SIGINT, syscall.SIGINT},
+		{"HUP HUP", "run", syscall.SIGHUP, syscall.SIGHUP},
 		{"USR1 TERM", "run", syscall.SIGUSR1, syscall.SIGTERM},
 	} {
 		t.Run(test.name, func(t *testing.T) {
