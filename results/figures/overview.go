@@ -58,24 +58,31 @@ func (d Data) heatMapAxis(name string) (plot.Axis, func(v any) int) {
 		axis, place = categoricalAxis(name, values)
 		return axis, func(v any) int { return int(place(v)) }
 	}
-	scale := func(x float64) float64 { return x }
-	back := scale
-	if axis.Log {
-		scale, back = math.Log, math.Exp
-	}
+	scale, back := binScale(axis)
 	low, high := scale(place(values[apart])), scale(place(values[len(values)-1]))
 	parts, placeApart := categoricalAxis(name, values[:apart])
 	for i := range maxCells {
-		middle := back(low + (high-low)*(float64(i)+0.5)/maxCells)
-		middle, _ = strconv.ParseFloat(strconv.FormatFloat(middle, 'g', 2, 64), 64) // FormatFloat wrote it
+		middle := back(plot.Interpolate(low, high, (float64(i)+0.5)/maxCells))
+		if rounded, err := strconv.ParseFloat(strconv.FormatFloat(middle, 'g', 2, 64), 64); err == nil { // 1.8e308 is out of range
+			middle = rounded
+		}
 		parts.Names = append(parts.Names, ValueLabel(middle))
 	}
 	return parts, func(v any) int {
 		if axis.Log && place(v) <= 0 {
 			return int(placeApart(v))
 		}
-		return apart + min(int((scale(place(v))-low)/(high-low)*maxCells), maxCells-1)
+		return apart + min(int(plot.Fraction(scale(place(v)), low, high)*maxCells), maxCells-1)
 	}
+}
+
+// binScale returns the function under which the bins of an axis are equally wide, and its inverse.
+func binScale(axis plot.Axis) (scale, back func(float64) float64) {
+	if axis.Log {
+		return math.Log, func(x float64) float64 { return min(math.Exp(x), math.MaxFloat64) }
+	}
+	identity := func(x float64) float64 { return x }
+	return identity, identity
 }
 
 // Histogram shows how many trials reach which value of the metric.
@@ -90,10 +97,7 @@ func (d Data) Histogram() Figure {
 	}
 	f := plot.Figure{X: plot.Axis{Label: d.Metric}, Y: plot.Axis{Label: "trials", IntegerTicks: true}}
 	f.X.Log = d.needsLogScale(values)
-	scale, back := func(x float64) float64 { return x }, func(x float64) float64 { return x }
-	if f.X.Log {
-		scale, back = math.Log, math.Exp
-	}
+	scale, back := binScale(f.X)
 	low, high = scale(low), scale(high)
 	counts := make([]int, min(max(int(math.Sqrt(float64(len(values)))), 5), 40))
 	if low == high {
@@ -102,7 +106,7 @@ func (d Data) Histogram() Figure {
 		high += 0.5
 	}
 	for _, v := range values {
-		counts[min(int((scale(v)-low)/(high-low)*float64(len(counts))), len(counts)-1)]++
+		counts[min(int(plot.Fraction(scale(v), low, high)*float64(len(counts))), len(counts)-1)]++
 	}
 
 	// The bars are drawn as an outline, with a band down to zero.
@@ -111,8 +115,9 @@ func (d Data) Histogram() Figure {
 		s.Points = append(s.Points, plot.Point{X: x, Y: y})
 		s.Spread = append(s.Spread, plot.Span{X: x, Low: 0, High: y})
 	}
+	edge := func(i int) float64 { return back(plot.Interpolate(low, high, float64(i)/float64(len(counts)))) }
 	for i, n := range counts {
-		from, to := back(low+(high-low)*float64(i)/float64(len(counts))), back(low+(high-low)*float64(i+1)/float64(len(counts)))
+		from, to := edge(i), edge(i+1)
 		if i == 0 {
 			add(from, 0)
 		}

@@ -38,10 +38,7 @@ func (h HeatMap) valueRange() (low, high float64, ok bool) {
 
 // normalizedScore rates a number from 0, the worst, to 1, the best.
 func (h HeatMap) normalizedScore(v, low, high float64) float64 {
-	if low == high {
-		return 0.5
-	}
-	at := (v - low) / (high - low)
+	at := Fraction(v, low, high)
 	if h.LowerIsBetter {
 		return 1 - at
 	}
@@ -62,7 +59,7 @@ func (h HeatMap) cellText(row, column int, low, high float64) string {
 // formatValue prints the numbers of the map, all with the same decimals.
 func (h HeatMap) formatValue(v, low, high float64) string {
 	decimals := 0
-	if spread := high - low; spread > 0 {
+	if spread := min(high-low, math.MaxFloat64); spread > 0 {
 		decimals = max(0, 2-int(math.Floor(math.Log10(spread))))
 	} else if v != 0 {
 		decimals = max(0, 3-int(math.Floor(math.Log10(math.Abs(v)))))
@@ -175,7 +172,7 @@ func (p *page) drawColorScale(h HeatMap, low, high float64) {
 	p.drawText(h.formatValue(low, low, high), vg.Point{X: p.Min.X, Y: y}, black, 0, 0)
 	for i := range parts {
 		at := (float64(i) + 0.5) / parts
-		p.fillRect(viridisAt(1-0.9*h.normalizedScore(low+at*(high-low), low, high)), x+vg.Length(i)*1.5, y, x+vg.Length(i+1)*1.5+0.1, y+p.fontSize*0.7)
+		p.fillRect(viridisAt(1-0.9*h.normalizedScore(Interpolate(low, high, at), low, high)), x+vg.Length(i)*1.5, y, x+vg.Length(i+1)*1.5+0.1, y+p.fontSize*0.7)
 	}
 	p.drawText(h.formatValue(high, low, high), vg.Point{X: x + parts*1.5 + p.fontSize*0.4, Y: y}, black, 0, 0)
 }

@@ -52,8 +52,31 @@ func (s *scale) extendTo(v float64) {
 	s.low, s.high = min(s.low, c), max(s.high, c)
 }
 
-func (s *scale) position(v float64) float64 {
-	return s.coordinate(v)/(s.high-s.low) - s.low/(s.high-s.low)
+func (s *scale) position(v float64) float64 { return Fraction(s.coordinate(v), s.low, s.high) }
+
+// valueAt is the inverse of coordinate.
+func (s *scale) valueAt(coordinate float64) float64 {
+	if s.Log {
+		return min(math.Pow(10, coordinate), math.MaxFloat64)
+	}
+	return coordinate
+}
+
+// Fraction returns where v lies between low, which is 0, and high, which is 1. If both are equal, it returns 0.5.
+func Fraction(v, low, high float64) float64 {
+	switch {
+	case low == high:
+		return 0.5
+	case math.IsInf(high-low, 0): // always halving would round the smallest numbers to 0
+		return (v/2 - low/2) / (high/2 - low/2)
+	}
+	return (v - low) / (high - low)
+}
+
+// Interpolate is the inverse of Fraction. It does not overflow.
+func Interpolate(from, to, fraction float64) float64 {
+	v := from*(1-fraction) + to*fraction
+	return min(max(v, min(from, to)), max(from, to)) // rounding may leave the range
 }
 
 // chooseTicks chooses the ticks of an axis with so many cells. labelSize returns how many cells a label needs.
@@ -98,14 +121,12 @@ func (s *scale) chooseRegularTicks(cells int, labelSize func(label string) int) 
 		return
 	}
 	if !(s.high-s.low > 1e-9*max(math.Abs(s.low), math.Abs(s.high))) { // a single value is in the middle
-		only := s.low
-		if s.Log {
-			only = math.Pow(10, only)
+		s.ticks = []tick{{0.5, formatTick(roundToFourDigits(s.valueAt(s.low)), -1, true)}}
+		s.high = s.low
+		if s.Log { // the numbers that are not positive need a place before it
+			s.low--
+			s.high++
 		}
-		s.ticks = []tick{{0.5, formatTick(roundToFourDigits(only), -1, true)}}
-		margin := max(math.Abs(s.low)/2, 0.5)
-		s.low -= margin
-		s.high += margin
 		return
 	}
 	if s.tryTicksAtMarks(cells, labelSize) {
@@ -186,10 +207,7 @@ func (s *scale) ticksAtRoundNumbers(maxTicks int) (ticks []tick) {
 		}
 		return ticks
 	}
-	low, high := s.low, s.high
-	if s.Log {
-		low, high = math.Pow(10, low), math.Pow(10, high)
-	}
+	low, high := s.valueAt(s.low), s.valueAt(s.high)
 	rough := high/float64(maxTicks) - low/float64(maxTicks)
 	step := math.Pow(10, math.Floor(math.Log10(rough)))
 	for _, times := range []float64{1, 2, 5, 10} {
@@ -198,6 +216,7 @@ func (s *scale) ticksAtRoundNumbers(maxTicks int) (ticks []tick) {
 			break
 		}
 	}
+	step = min(step, 1e308) // the next round number is infinite
 	if s.IntegerTicks {
 		step = max(step, 1)
 	}

@@ -25,30 +25,26 @@ func Sparkline(points []Point, width int) string {
 		return ""
 	}
 	width = min(width, len(points))
-	sums, counts := make([]float64, width), make([]float64, width)
+	means, counts := make([]float64, width), make([]float64, width)
 	for _, p := range points {
 		if isFinite(p.Y) {
 			at := min(int((p.X-first)/(last-first)*float64(width)), width-1)
-			sums[at] += p.Y
 			counts[at]++
+			means[at] = Interpolate(means[at], p.Y, 1/counts[at]) // a sum could overflow
 		}
 	}
 	for i, n := range counts {
 		if n > 0 {
-			sums[i] /= n
-			low, high = min(low, sums[i]), max(high, sums[i])
+			low, high = min(low, means[i]), max(high, means[i])
 		}
 	}
 	var b strings.Builder
 	steps := []rune(sparkLevels)
 	for i, n := range counts {
-		switch {
-		case n == 0:
+		if n == 0 {
 			b.WriteByte(' ')
-		case low == high:
-			b.WriteRune(steps[len(steps)/2])
-		default:
-			b.WriteRune(steps[int((sums[i]/2-low/2)/(high/2-low/2)*float64(len(steps)-1)+0.5)])
+		} else {
+			b.WriteRune(steps[int(Fraction(means[i], low, high)*float64(len(steps)-1)+0.5)])
 		}
 	}
 	return b.String()

@@ -24,6 +24,8 @@ func TestSparkline(t *testing.T) {
 		{curve(1, math.NaN(), 3), 12, "▁ █"},
 		{curve(5, 5, 5), 12, "▅▅▅"},
 		{curve(1e308, -1e308), 12, "█▁"},
+		{curve(1e308, 1e308, -1e308, -1e308), 2, "█▁"},
+		{curve(5e-324, 0), 2, "█▁"},
 		{curve(math.Inf(1), 1), 12, ""},
 		{curve(1), 12, ""},
 		{nil, 12, ""},
