@@ -82,13 +82,24 @@ func gitWithTimeout(limit time.Duration, dir string, args ...string) (stdout str
 }
 
 // UneditedFiles returns the paths of the files below a directory that git tracks, and that have not been changed or deleted since.
-func UneditedFiles(dir string) map[string]bool {
-	out, _ := git(dir, "ls-files", "-z", "--cached", "--modified") // outside a repository, there are none
+func UneditedFiles(dir string) map[string]bool { return listUneditedFiles(dir, "") }
+
+// RestorableFiles returns those of [UneditedFiles] whose content git certainly has. Of a link, git has only the name of its target, and it
+// does not notice changes to a file that is marked skip-worktree or assume-unchanged.
+func RestorableFiles(dir string) map[string]bool {
+	const watchedRegularFile = "H 100"
+	return listUneditedFiles(dir, watchedRegularFile)
+}
+
+// listUneditedFiles returns the unedited files whose status tag and mode begin with a prefix.
+func listUneditedFiles(dir, prefix string) map[string]bool {
+	out, _ := git(dir, "ls-files", "-z", "-v", "--stage", "--cached", "--modified") // outside a repository, there are none
 	files := map[string]bool{}
-	for name := range strings.SplitSeq(strings.TrimSuffix(out, "\x00"), "\x00") {
+	for entry := range strings.SplitSeq(out, "\x00") {
+		status, name, hasName := strings.Cut(entry, "\t")
 		if file := filepath.Join(dir, name); files[file] { // an edited file is listed twice
 			delete(files, file)
-		} else if name != "" {
+		} else if hasName && strings.HasPrefix(status, prefix) {
 			files[file] = true
 		}
 	}

@@ -1,7 +1,6 @@
 package code
 
 import (
-	"cmp"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -20,7 +19,10 @@ type Search struct {
 	Since time.Time // a directory that has got no entry since then is unchanged
 	Links bool      // follow links to directories
 	// OnlyNew says that the wanted files have new names, so that they are not in old members of collections. They may be W&B's.
-	OnlyNew       bool
+	OnlyNew bool
+	// MaxOfKind is the number of files of one kind after which the others count as a series too, in whichever directory; 0 for no limit.
+	// It keeps a dataset of many small directories from using up the search.
+	MaxOfKind     int
 	Skip          string           // a directory to leave out
 	BeforeListing func(dir string) // called before a directory is listed; may be nil
 }
@@ -66,12 +68,13 @@ type searcher struct {
 	seen              map[string]bool // by resolved path
 	seriesOnlyMembers map[string]int  // how many members of each collection had only a series; negative if one had more
 	budget            int
-	missedDir         string
+	visitedOfKind     map[fileKind]int
+	missedDirs        []string
 }
 
-// Run visits the directories. It returns one that it could not search completely; empty if there is none.
-func (s Search) Run(visit func(Listing)) (missed string) {
-	r := &searcher{Search: s, seen: map[string]bool{}, seriesOnlyMembers: map[string]int{}, budget: maxCost}
+// Run visits the directories. It returns those that it could not search completely, the likeliest first.
+func (s Search) Run(visit func(Listing)) (missed []string) {
+	r := &searcher{Search: s, seen: map[string]bool{}, seriesOnlyMembers: map[string]int{}, visitedOfKind: map[fileKind]int{}, budget: maxCost}
 	for _, root := range s.Roots {
 		if info, err := os.Stat(root); err == nil && info.IsDir() {
 			r.queues[changedDirs] = []queuedDir{{path: root, modTime: info.ModTime(), isRoot: true}}
@@ -79,7 +82,7 @@ func (s Search) Run(visit func(Listing)) (missed string) {
 		}
 	}
 	r.drain(queueCount, visit)
-	return r.missedDir
+	return slices.Compact(r.missedDirs) // the subdirectories of one parent are mostly queued together
 }
 
 // drain empties the queues before end.
@@ -94,7 +97,7 @@ func (r *searcher) drain(end int, visit func(Listing)) {
 		switch {
 		case i == oldMembers && r.seriesOnlyMembers[filepath.Dir(dir.path)] >= sampledClasses: // skipped: the rest of a dataset
 		case r.budget <= 0 && !dir.isRoot:
-			r.missedDir = cmp.Or(r.missedDir, filepath.Dir(dir.path))
+			r.missedDirs = append(r.missedDirs, filepath.Dir(dir.path))
 		default:
 			r.list(dir, visit)
 		}
@@ -120,7 +123,7 @@ func (r *searcher) list(dir queuedDir, visit func(Listing)) {
 	}
 	var series []fs.DirEntry
 	if dir.modTime.Before(r.Since) {
-		entries, series = splitFileSeries(entries)
+		entries, series = r.splitFileSeries(entries)
 	}
 	r.budget -= listed + statCost*(1+len(entries))
 	if isDataset := len(entries) == 0 && listed > 0 && !dir.isRoot; isDataset {
@@ -128,7 +131,7 @@ func (r *searcher) list(dir queuedDir, visit func(Listing)) {
 	} else {
 		r.seriesOnlyMembers[filepath.Dir(dir.path)] = -maxListed // so low that it never counts as a dataset
 		if !complete {
-			r.missedDir = cmp.Or(r.missedDir, dir.path)
+			r.missedDirs = append(r.missedDirs, dir.path)
 		}
 	}
 	files := r.enqueue(dir, entries, isTool)
@@ -172,25 +175,35 @@ func (r *searcher) enqueue(parent queuedDir, entries []fs.DirEntry, isTool bool)
 	return files
 }
 
-// splitFileSeries separates the files of a series. A name without a digit, such as best.pt among epochs, belongs only to a series of such names.
-func splitFileSeries(entries []fs.DirEntry) (others, series []fs.DirEntry) {
-	type kind struct {
-		extension  string
-		isNumbered bool
-	}
-	kindOf := func(e fs.DirEntry) kind {
-		return kind{filepath.Ext(e.Name()), strings.ContainsAny(e.Name(), "0123456789")}
-	}
-	counts := map[kind]int{}
+// fileKind is what the files of a series have in common. A name without a digit, such as best.pt among epochs, belongs only to a series of
+// such names.
+type fileKind struct {
+	extension  string
+	isNumbered bool
+}
+
+func kindOf(e fs.DirEntry) fileKind {
+	return fileKind{filepath.Ext(e.Name()), strings.ContainsAny(e.Name(), "0123456789")}
+}
+
+// splitFileSeries separates the files of a series.
+func (r *searcher) splitFileSeries(entries []fs.DirEntry) (others, series []fs.DirEntry) {
+	counts := map[fileKind]int{}
 	for _, e := range entries {
 		if !e.IsDir() {
 			counts[kindOf(e)]++
 		}
 	}
 	for _, e := range entries {
-		if !e.IsDir() && counts[kindOf(e)] > collectionThreshold {
+		kind := kindOf(e)
+		hasEnough := r.MaxOfKind > 0 && e.Type().IsRegular() && r.visitedOfKind[kind] >= r.MaxOfKind
+		switch {
+		case e.IsDir():
+			others = append(others, e)
+		case counts[kind] > collectionThreshold || hasEnough:
 			series = append(series, e)
-		} else {
+		default:
+			r.visitedOfKind[kind]++
 			others = append(others, e)
 		}
 	}

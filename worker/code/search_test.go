@@ -45,7 +45,7 @@ func TestClutterHidesNoFile(t *testing.T) {
 			found = append(found, filepath.ToSlash(filepath.Join(l.Dir, e.Name())[len(dir)+1:]))
 		}
 	})
-	if missed != "" || len(found) != 512 || !slices.Contains(found, "results/default/deep/model.pt") || !slices.Contains(found, "saved/best.pt") {
+	if len(missed) > 0 || len(found) != 512 || !slices.Contains(found, "results/default/deep/model.pt") || !slices.Contains(found, "saved/best.pt") {
 		t.Errorf("the search found %d files, and missed %q", len(found), missed)
 	}
 }
@@ -53,10 +53,10 @@ func TestClutterHidesNoFile(t *testing.T) {
 func TestAnIncompleteSearchSaysSo(t *testing.T) {
 	t.Parallel()
 	dir := oldProject(t, map[string]int{"out/#.json": maxListed + 1})
-	if missed := (Search{Roots: []string{dir}}).Run(func(Listing) {}); missed != filepath.Join(dir, "out") {
+	if missed := (Search{Roots: []string{dir}}).Run(func(Listing) {}); !slices.Equal(missed, []string{filepath.Join(dir, "out")}) {
 		t.Errorf("in a changed directory, the search missed %q", missed)
 	}
-	if missed := (Search{Roots: []string{dir}, Since: time.Now()}).Run(func(Listing) {}); missed != "" {
+	if missed := (Search{Roots: []string{dir}, Since: time.Now()}).Run(func(Listing) {}); len(missed) > 0 {
 		t.Errorf("beside a dataset, the search missed %q", missed)
 	}
 }

@@ -268,8 +268,8 @@ func (w *Watcher) scan(roots []string) {
 			w.recordIfWritten(filepath.Join(l.Dir, e.Name()))
 		}
 	})
-	if w.missedDir == "" && missed != "" {
-		w.missedDir = w.relativePath(missed)
+	if w.missedDir == "" && len(missed) > 0 {
+		w.missedDir = w.relativePath(missed[0])
 	}
 }
 
