@@ -99,6 +99,9 @@ func (c *Coordinator) Pause(ctx context.Context, nameOrID string, now bool) (*sw
 
 // Resume ends a pause.
 func (c *Coordinator) Resume(ctx context.Context, nameOrID string) (*sweeps.SweepStatus, error) {
+	if sw, err := c.findSweep(nameOrID); err == nil && !sw.State.Terminal() {
+		defer renewProjectBackup(ctx, c, sw)()
+	}
 	return c.applyToSweep(ctx, nameOrID, "resumed", func(id sweeps.SweepID) dispatch.Event { return dispatch.Resume{Sweep: id} })
 }
 
@@ -164,13 +167,14 @@ func (c *Coordinator) applyWithCurrentRecord(ctx context.Context, sw *sweeps.Swe
 	return sw, err
 }
 
-// renewProjectBackup renews the backup of a sweep that has ended, before an event that may add trials. Call finish after the event.
+// renewProjectBackup renews the backup of a sweep that has stopped, before an event that may start trials. Call finish after the event.
 func renewProjectBackup(ctx context.Context, c *Coordinator, sw *sweeps.Sweep) (finish func()) {
 	backups, id := c.cfg.ProjectBackups, sw.ID
-	if backups == nil || !sw.State.Terminal() {
+	if backups == nil {
 		return func() {}
 	}
-	if err := backups.Renew(ctx, id); err != nil {
+	listTrials := func(visit func(*sweeps.Trial) bool) error { return c.store.Trials(id, 0, visit) }
+	if err := backups.Renew(ctx, sw, c.IsDormant(sw), listTrials); err != nil {
 		c.cfg.Log.Warn("cannot back up the project's files again", "sweep", sw.Name, "err", err)
 	}
 	return func() {

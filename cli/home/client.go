@@ -28,6 +28,7 @@ type Client struct {
 	Link           *Link // nil unless the coordinator is reached through ssh
 
 	home             string                   // of this user, with the backups of projects; empty if the client does not read them
+	isRenewing       bool                     // a request is being prepared, so its queries must not drop the renewed copies
 	identity         *wire.Identity           // of a member
 	identityFile     string                   // of the identity
 	embeddedListener *bufconn.Listener        // of the home's files

@@ -66,7 +66,11 @@ func (r Route) SingleTarget(atLogin bool) Route {
 // login, or if the user named another place. The time does not limit a login over SSH.
 func (r Route) ConnectToLogin(ctx context.Context, within time.Duration) (*Client, error) {
 	if r.SSHLoginAddress() != "" {
-		return r.dialSSHLogin(ctx, ServiceAPI)
+		c, err := r.dialSSHLogin(ctx, ServiceAPI)
+		if err == nil {
+			c.home = r.Home
+		}
+		return c, err
 	}
 	login := r.LoginAddress()
 	if login == "" || r.Coordinator != "" || r.HomeFirst {

@@ -2,6 +2,8 @@ package home
 
 import (
 	"context"
+	"errors"
+	"log/slog"
 
 	"swath/cli/projectbackup"
 	"swath/sweeps"
@@ -15,6 +17,8 @@ func (c *Client) Sweep(ctx context.Context, nameOrID string) (*sweeps.SweepStatu
 	st, err := c.Client.Sweep(ctx, nameOrID)
 	if err == nil {
 		c.annotate(st)
+	} else if errors.Is(err, sweeps.ErrNotFound) {
+		c.PruneBackupsOfRemovedSweeps(ctx)
 	}
 	return st, err
 }
@@ -27,18 +31,64 @@ func (c *Client) Watch(ctx context.Context, nameOrID string, fn func(*sweeps.Pro
 	})
 }
 
-// Rerun makes ended trials pending again. They may get further than before, so it first renews the project's backup.
-func (c *Client) Rerun(ctx context.Context, nameOrID string, which sweeps.Rerun) (st *sweeps.SweepStatus, changedTrials int64, err error) {
-	if before, err := c.Client.Sweep(ctx, nameOrID); err == nil && c.home != "" {
-		backups := projectbackup.Open(c.home)
-		_ = backups.Renew(ctx, before.ID) // a backup never fails a sweep, and workers warn of a lost model
-		defer func() {
-			if changedTrials == 0 {
-				backups.EndRenewal(before.ID)
+// SweepsWithDiskUsage lists the sweeps. Their disk usage includes the copies of the project's files.
+func (c *Client) SweepsWithDiskUsage(ctx context.Context) ([]*sweeps.SweepStatus, error) {
+	list, err := c.Client.SweepsWithDiskUsage(ctx)
+	for _, st := range list {
+		if c.home != "" {
+			if st.State.Terminal() {
+				c.annotate(&sweeps.SweepStatus{Sweep: st.Sweep}) // this drops the copies of unchanged files
 			}
-		}()
+			st.Disk += projectbackup.Open(c.home).Size(st.ID)
+		}
 	}
-	return c.Client.Rerun(ctx, nameOrID, which)
+	return list, err
+}
+
+// PruneBackupsOfRemovedSweeps frees the backups of the sweeps that another client has removed, and returns the directories that keep copies
+// of replaced files.
+func (c *Client) PruneBackupsOfRemovedSweeps(ctx context.Context) (dirs []string) {
+	if c.home == "" {
+		return nil
+	}
+	return projectbackup.Open(c.home).PruneRemovedSweeps(c.Addr, func() ([]*sweeps.SweepStatus, error) { return c.Sweeps(ctx) })
+}
+
+// RenewBackup renews the project's backup before a request that may continue a sweep. Call finish after the request.
+func (c *Client) RenewBackup(ctx context.Context, nameOrID string) (finish func()) {
+	st, err := c.Client.Sweep(ctx, nameOrID)
+	if err != nil || c.home == "" {
+		return func() {}
+	}
+	backups, id := projectbackup.Open(c.home), string(st.ID)
+	listTrials := func(visit func(*sweeps.Trial) bool) error { return c.Trials(ctx, id, visit) }
+	_ = backups.Renew(ctx, st.Sweep, false, listTrials) // a backup never fails a sweep, and workers warn of a lost model
+	c.isRenewing = true
+	return func() {
+		c.isRenewing = false
+		if current, err := c.Client.Sweep(ctx, id); err == nil && current.State.Terminal() {
+			backups.EndRenewal(st.ID)
+		}
+	}
+}
+
+// renewBackupsAtStart renews the backups of the sweeps that a starting coordinator continues. isDormant is nil unless it serves a run.
+func renewBackupsAtStart(s *stores, dir string, isDormant func(*sweeps.Sweep) bool, log *slog.Logger) {
+	list, _ := s.State.Sweeps() // the coordinator reports the error
+	for _, sw := range list {
+		// The workers of a long-lived coordinator keep their trials while it is down.
+		wasInterrupted := sw.Counts.Running == 0
+		if isDormant != nil {
+			wasInterrupted = !isDormant(sw)
+		}
+		if sw.State != sweeps.SweepRunning || !wasInterrupted {
+			continue
+		}
+		listTrials := func(visit func(*sweeps.Trial) bool) error { return s.State.Trials(sw.ID, 0, visit) }
+		if err := projectbackup.Open(dir).Renew(context.Background(), sw, true, listTrials); err != nil {
+			log.Warn("cannot back up the project's files again", "sweep", sw.Name, "err", err)
+		}
+	}
 }
 
 // IsActive reports whether a sweep is running or waits for a worker. The query also frees the backup of a sweep that has ended.
@@ -48,7 +98,7 @@ func (c *Client) IsActive(ctx context.Context, id sweeps.SweepID) bool {
 }
 
 func (c *Client) annotate(st *sweeps.SweepStatus) {
-	if c.home != "" && !st.AllWarnings.Has(sweeps.WarnReplacedFiles) {
+	if c.home != "" && !c.isRenewing && !st.AllWarnings.Has(sweeps.WarnReplacedFiles) {
 		projectbackup.Open(c.home).Annotate(st, c.Offline)
 	}
 }

@@ -169,6 +169,8 @@ func Serve(dir string, o Options) (*Server, error) {
 		return nil, errors.Join(err, stores.Close())
 	}
 
+	renewBackupsAtStart(stores, dir, o.Dormant, o.Log)
+
 	s.grpc = api.NewServer(s.Coordinator, o.Log, api.Options{Access: apiAuthority, DashboardAccess: dashboardAuthority, Dashboard: o.Dashboard, OwnAccount: !o.Insecure})
 	ctx, cancel := context.WithCancel(context.Background())
 	s.cancel = cancel

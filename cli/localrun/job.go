@@ -386,6 +386,7 @@ func (a *Runner) ApplyAndRun(ctx context.Context, sweep string, asJSON bool, req
 		if err := a.SendFilesIfNeeded(ctx, cl, sweep); err != nil {
 			return err
 		}
+		defer cl.RenewBackup(ctx, sweep)()
 		_, err := request(ctx, cl)
 		return err
 	}

@@ -78,12 +78,17 @@ func (a *Runner) RunAtLogin(ctx context.Context, j *Job) error {
 	}
 	a.reportWhereSweepRuns(cl, j.File, t.Name)
 	a.reportEndedLocalSweep(ctx, cl, t)
-	if err := a.applyFileChanges(ctx, cl, j.File, t); err != nil {
-		return err
-	}
-	if runs, err := j.Begin(ctx, cl, t, func() (string, bool) { return j.File.IdleClusterGPUsNote(ctx, cl), true }); err != nil || !runs {
+	if hasTrials, err := a.beginAtLogin(ctx, cl, j, t); err != nil || !hasTrials {
 		return err
 	}
 	j.target = &t
 	return a.followToEnd(ctx, cl, j)
+}
+
+func (a *Runner) beginAtLogin(ctx context.Context, cl *home.Client, j *Job, t Target) (hasTrials bool, err error) {
+	defer cl.RenewBackup(ctx, string(t.ID))()
+	if err := a.applyFileChanges(ctx, cl, j.File, t); err != nil {
+		return false, err
+	}
+	return j.Begin(ctx, cl, t, func() (string, bool) { return j.File.IdleClusterGPUsNote(ctx, cl), true })
 }

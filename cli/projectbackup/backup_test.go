@@ -45,14 +45,57 @@ func (f *fixture) write(name, text string, minutes int) {
 }
 
 func (f *fixture) take(id sweeps.SweepID) (unprotected []string) {
-	unprotected, err := f.Take(f.Context(), id, f.project, func(sweeps.SweepID) bool { return true })
+	return f.takeWithGaps(id).Models
+}
+
+func (f *fixture) takeWithGaps(id sweeps.SweepID) Gaps {
+	gaps, err := f.Take(f.Context(), id, f.project, func(sweeps.SweepID) bool { return true })
 	f.check(err)
-	return unprotected
+	return gaps
+}
+
+// renew renews the backup of s1, whose last trial has ended at a time.
+func (f *fixture) renew(state sweeps.SweepState, end time.Time) {
+	sw := &sweeps.Sweep{ID: "s1", State: state, Ended: end}
+	f.check(f.Renew(f.Context(), sw, false, func(visit func(*sweeps.Trial) bool) error {
+		visit(&sweeps.Trial{Ended: end})
+		return nil
+	}))
+}
+
+// instant returns a time that is after the change times of all earlier writes, and before those of all later ones.
+func (f *fixture) instant() time.Time {
+	at := time.Now()
+	probe := filepath.Join(f.TempDir(), "probe")
+	for !lastChange(probe).After(at.Add(time.Millisecond)) { // the file system's clock lags by a tick
+		f.check(os.WriteFile(probe, []byte("x"), 0o600))
+	}
+	return at
+}
+
+func (f *fixture) read(name string) string {
+	text, _ := os.ReadFile(f.path(name))
+	return string(text)
+}
+
+// restoreAll runs the last command of a note.
+func (f *fixture) restoreAll(notes sweeps.Warnings) {
+	f.Helper()
+	if runtime.GOOS == "windows" {
+		f.Skip("the commands are for a Unix shell")
+	}
+	if len(notes) != 1 {
+		f.Fatalf("got the notes %v, want one", notes)
+	}
+	parts := strings.Split(notes[0].Fix, "`")
+	if out, err := exec.CommandContext(f.Context(), "sh", "-c", parts[len(parts)-2]).CombinedOutput(); err != nil {
+		f.Fatalf("%s: %v\n%s", notes[0].Fix, err, out)
+	}
 }
 
 // copies lists the files that have a copy, sorted.
 func (f *fixture) copies(id sweeps.SweepID) (names []string) {
-	root := copyPath(f.backupDir(id), "")
+	root := copyDir(f.backupDir(id), 0)
 	_ = filepath.WalkDir(root, func(path string, e fs.DirEntry, err error) error {
 		if err == nil && !e.IsDir() {
 			names = append(names, filepath.ToSlash(path[len(root)+1:]))
@@ -69,12 +112,18 @@ func (f *fixture) wantCopies(id sweeps.SweepID, want ...string) {
 	}
 }
 
-func (f *fixture) status(state sweeps.SweepState, end int64, warnings ...sweeps.Warning) sweeps.Warnings {
-	sw := &sweeps.Sweep{ID: "s1", Name: "train", WorkDir: f.project.WorkDir, State: state, Ended: time.Unix(end, 0)}
+func (f *fixture) status(state sweeps.SweepState, end time.Time, warnings ...sweeps.Warning) sweeps.Warnings {
+	return f.statusOf("s1", state, end, warnings...)
+}
+
+func (f *fixture) statusOf(id sweeps.SweepID, state sweeps.SweepState, end time.Time, warnings ...sweeps.Warning) sweeps.Warnings {
+	sw := &sweeps.Sweep{ID: id, Name: "train", WorkDir: f.project.WorkDir, State: state, Ended: end}
 	st := &sweeps.SweepStatus{Sweep: sw, AllWarnings: warnings}
 	f.Annotate(st, false)
 	return st.AllWarnings
 }
+
+func copyPath(backupDir, path string) string { return file{Path: path}.copyPath(backupDir) }
 
 func TestTheBackupTakesWhatARunMayHaveLeft(t *testing.T) {
 	f := newFixture(t)
@@ -159,20 +208,20 @@ func TestOnlyReplacedFilesKeepTheirCopies(t *testing.T) {
 		f.write(name, "first", 5)
 	}
 	f.take("s1")
-	if notes := f.status(sweeps.SweepPaused, 0); len(notes) > 0 {
+	if notes := f.status(sweeps.SweepPaused, time.Time{}); len(notes) > 0 {
 		t.Errorf("nothing was replaced, but got %v", notes)
 	}
 	f.write("rewritten.csv", "first", 0)
 	f.write("appended.log", "first and second", 0)
 	f.write("replaced.csv", "other", 0)
 	f.check(os.Rename(f.path("runs"), f.path("old-runs")))
-	if notes := f.status(sweeps.SweepPaused, 0); len(notes) != 1 || len(f.copies("s1")) != 6 {
+	if notes := f.status(sweeps.SweepPaused, time.Time{}); len(notes) != 1 || len(f.copies("s1")) != 6 {
 		t.Errorf("a paused sweep has the notes %v and the copies %v, want one note and all copies", notes, f.copies("s1"))
 	}
 	f.check(os.Remove(f.path("forged.csv")))
 	f.check(os.Mkdir(f.path("forged.csv"), 0o755))
 
-	notes := f.status(sweeps.SweepFinished, 1)
+	notes := f.status(sweeps.SweepFinished, time.Now())
 	f.wantCopies("s1", "forged.csv", "replaced.csv", "runs/my model.pt")
 	if len(notes) != 1 || !strings.Contains(notes[0].Problem, "3 files") || fileio.Exists(f.path("runs")) {
 		t.Fatalf("got %v, want one note about 3 files, and no restored file", notes)
@@ -185,7 +234,7 @@ func TestOnlyReplacedFilesKeepTheirCopies(t *testing.T) {
 		f.check(os.Remove(f.path("forged.csv")))
 		f.check(exec.CommandContext(t.Context(), "sh", "-c", strings.Split(notes[0].Fix, "`")[3]).Run())
 		lost := sweeps.Warning{Kind: sweeps.WarnReplacedModel, Problem: "a model from before the sweep is lost: runs/my model.pt was deleted"}
-		if notes := f.status(sweeps.SweepFinished, 1, lost); len(notes) > 0 {
+		if notes := f.status(sweeps.SweepFinished, time.Now(), lost); len(notes) > 0 {
 			t.Errorf("all files are restored, but got %v", notes)
 		}
 		f.wantCopies("s1")
@@ -211,7 +260,7 @@ func TestAWarningStaysForAModelWithoutACopy(t *testing.T) {
 		"../big/model.pt was deleted, out/model.pt was deleted": true,
 	} {
 		w := sweeps.Warning{Kind: sweeps.WarnReplacedModel, Problem: "a model from before the sweep is lost: " + changes}
-		if got := f.status(sweeps.SweepRunning, 0, w).Has(sweeps.WarnReplacedModel); got != stays {
+		if got := f.status(sweeps.SweepRunning, time.Time{}, w).Has(sweeps.WarnReplacedModel); got != stays {
 			t.Errorf("%s: the warning stays: %v, want %v", changes, got, stays)
 		}
 	}
@@ -223,13 +272,14 @@ func TestARerunGetsItsCopiesBack(t *testing.T) {
 	f.write("table.csv", "first", 5)
 	f.take("s1")
 	f.write("table.csv", "other", 0)
-	f.status(sweeps.SweepFinished, 1)
+	end := f.instant()
+	f.status(sweeps.SweepFinished, end)
 	f.wantCopies("s1", "table.csv")
 
-	f.check(f.Renew(t.Context(), "s1"))
-	f.status(sweeps.SweepFinished, 1) // a query that began before the rerun
+	f.renew(sweeps.SweepFinished, end)
+	f.status(sweeps.SweepFinished, end) // a query that began before the rerun
 	f.write("clf.pkl", "other", 0)
-	f.status(sweeps.SweepFinished, 2)
+	f.status(sweeps.SweepFinished, f.instant())
 	for _, name := range []string{"clf.pkl", "table.csv"} {
 		if text, _ := os.ReadFile(copyPath(f.backupDir("s1"), name)); string(text) != "first" {
 			t.Errorf("the copy of %s has %q", name, text)
@@ -242,18 +292,18 @@ func TestARestoredFileKeepsItsCopyWhileAnotherSweepMayReplaceIt(t *testing.T) {
 	f.write("clf.pkl", "first", 5)
 	f.take("s1")
 	f.write("clf.pkl", "other", 0)
-	f.status(sweeps.SweepFinished, 1)
+	f.status(sweeps.SweepFinished, time.Now())
 	f.take("s2")
 	f.write("clf.pkl", "first", 5)
-	f.status(sweeps.SweepFinished, 1)
+	f.status(sweeps.SweepFinished, time.Now())
 	f.wantCopies("s1", "clf.pkl")
 
 	f.check(f.Remove("s2"))
-	f.status(sweeps.SweepFinished, 1)
+	f.status(sweeps.SweepFinished, time.Now())
 	f.wantCopies("s1")
 	f.write("clf.pkl", "third", 0)
 	lost := sweeps.Warning{Kind: sweeps.WarnReplacedModel, Problem: "a model from before the sweep is lost: clf.pkl was replaced"}
-	if !f.status(sweeps.SweepRunning, 0, lost).Has(sweeps.WarnReplacedModel) {
+	if !f.status(sweeps.SweepRunning, time.Time{}, lost).Has(sweeps.WarnReplacedModel) {
 		t.Error("the warning was withdrawn, although the file has no copy anymore")
 	}
 }
@@ -269,8 +319,8 @@ func TestAFailedOrKilledBackupLeavesNothing(t *testing.T) {
 	}
 
 	f.check(os.WriteFile(f.backupDir("s2"), nil, 0o600)) // so the backup cannot take its place
-	unprotected, err := f.Take(t.Context(), "s2", f.project, func(sweeps.SweepID) bool { return true })
-	if err == nil || len(unprotected) != 1 || fileio.Exists(filepath.Join(f.dir, ".partial")) {
-		t.Errorf("got the error %v and the unprotected models %v, want one of each, and no partial backup", err, unprotected)
+	gaps, err := f.Take(t.Context(), "s2", f.project, func(sweeps.SweepID) bool { return true })
+	if err == nil || len(gaps.Models) != 1 || fileio.Exists(filepath.Join(f.dir, ".partial")) {
+		t.Errorf("got the error %v and the unprotected models %v, want one of each, and no partial backup", err, gaps.Models)
 	}
 }

@@ -3,7 +3,6 @@ package projectbackup
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -12,11 +11,9 @@ import (
 	"sync"
 	"time"
 
-	"swath/internal/bytesize"
+	"swath/internal/chunk"
 	"swath/internal/fileio"
 	"swath/internal/lazyregexp"
-	"swath/internal/plural"
-	"swath/internal/shell"
 	"swath/sweeps"
 )
 
@@ -26,7 +23,7 @@ var pruneMu sync.Mutex
 // Annotate adds the note about replaced files to a status, and withdraws the warnings about lost models that have a copy. If the sweep has
 // ended, it first drops the copies of unchanged files. isInterrupted says that no coordinator runs the sweep.
 func (s Store) Annotate(st *sweeps.SweepStatus, isInterrupted bool) {
-	isIdle := isInterrupted || (st.State != sweeps.SweepRunning && st.Counts.Running == 0) // otherwise, comparing would slow down the trials
+	isIdle := hasStopped(st.Sweep, isInterrupted) // otherwise, comparing would slow down the trials
 	if !isIdle && !st.AllWarnings.Has(sweeps.WarnReplacedModel) {
 		return
 	}
@@ -34,15 +31,20 @@ func (s Store) Annotate(st *sweeps.SweepStatus, isInterrupted bool) {
 	pruneMu.Lock()
 	defer pruneMu.Unlock()
 	m, err := readManifest(dir)
-	isElsewhere := m.Machine != fileio.MachineName() && !fileio.IsDir(m.Root) // machines may share the home, but not the project
-	if err != nil || isElsewhere {
+	if err != nil || m.isElsewhere() {
 		return
 	}
 	isAboutToResume := st.Sweep.Ended.UnixMilli() == m.PrunedEnd && time.Since(m.RenewTime) < time.Minute // the status predates the request
 	hasEnded := st.State.Terminal() && !isAboutToResume
 	if hasEnded && !m.IsPruned {
-		m.PrunedEnd = st.Sweep.Ended.UnixMilli()
-		_ = m.prune(dir) // the next query tries again
+		m.pruneAtEnd(dir, st.Sweep.Ended)
+		_ = m.write(dir) // the next query tries again
+	}
+	for i, f := range m.Files {
+		if f.HasLateChange && m.isNamedByWorker(st, f) {
+			m.Files[i].HasLateChange = false
+			_ = m.write(dir) // likewise
+		}
 	}
 	var safe, changed []file
 	hasIntactCopy := false
@@ -56,7 +58,7 @@ func (s Store) Annotate(st *sweeps.SweepStatus, isInterrupted bool) {
 		default:
 			if _, isIntact := m.compare(dir, f); isIntact {
 				hasIntactCopy = true
-			} else {
+			} else if !f.HasLateChange {
 				changed = append(changed, f)
 			}
 		}
@@ -64,7 +66,8 @@ func (s Store) Annotate(st *sweeps.SweepStatus, isInterrupted bool) {
 	}
 	// The user has restored a file. Another sweep may have copied the wrong version before, and may replace the file again.
 	if hasEnded && hasIntactCopy && !s.hasUnendedSweep(m.Root) {
-		_ = m.prune(dir) // likewise
+		m.prune(dir)
+		_ = m.write(dir) // likewise
 	}
 	st.AllWarnings = slices.DeleteFunc(slices.Clone(st.AllWarnings), func(w sweeps.Warning) bool {
 		return w.Kind == sweeps.WarnReplacedModel && m.hasCopiesOfModels(w.Problem, st.WorkDir, safe)
@@ -74,8 +77,13 @@ func (s Store) Annotate(st *sweeps.SweepStatus, isInterrupted bool) {
 	}
 }
 
+// isElsewhere reports whether the project is on another machine. Machines may share the home, but not the project.
+func (m *manifest) isElsewhere() bool {
+	return m.Machine != fileio.MachineName() && !fileio.IsDir(m.Root)
+}
+
 func (s Store) hasUnendedSweep(root string) bool {
-	return slices.ContainsFunc(s.unprunedManifests(), func(m manifest) bool { return m.Root == root })
+	return slices.ContainsFunc(s.manifests(), func(m manifest) bool { return m.Root == root && !m.IsPruned })
 }
 
 // isRestored reports whether a file was written again with its earlier content, and is unchanged since.
@@ -87,8 +95,30 @@ func (m *manifest) isRestored(f file) bool {
 	return err == nil && versionOf(info) == f.RestoredVersion
 }
 
+// pruneAtEnd prunes a backup for the first time since its sweep has ended, which a client may learn days later.
+func (m *manifest) pruneAtEnd(dir string, end time.Time) {
+	m.PrunedEnd = end.UnixMilli()
+	m.prune(dir)
+	for i, f := range m.Files {
+		if !f.IsDropped && !f.IsReplaced {
+			changed := lastChange(filepath.Join(m.Root, f.Path))
+			m.Files[i].HasLateChange = changed.After(end) && changed.Before(time.Now()) // a file server's clock may be ahead
+		}
+	}
+}
+
+// lastChange returns when a file was last changed. If it is deleted, it returns the latest time at which that may have happened.
+func lastChange(path string) time.Time {
+	for ; path != filepath.Dir(path); path = filepath.Dir(path) {
+		if info, err := os.Stat(path); err == nil {
+			return time.Unix(0, chunk.ChangeTime(info))
+		}
+	}
+	return time.Time{}
+}
+
 // prune drops the copies of intact files, and the directories that become empty.
-func (m *manifest) prune(dir string) error {
+func (m *manifest) prune(dir string) {
 	for i, f := range m.Files {
 		if f.IsDropped {
 			continue
@@ -101,12 +131,11 @@ func (m *manifest) prune(dir string) error {
 		if current != f.Version {
 			m.Files[i].RestoredVersion = current
 		}
-		for path := copyPath(dir, f.Path); path != dir && os.Remove(path) == nil; {
+		for path := f.copyPath(dir); path != dir && os.Remove(path) == nil; {
 			path = filepath.Dir(path)
 		}
 	}
 	m.IsPruned = true
-	return m.write(dir)
 }
 
 // compare reports whether a file still begins with the whole content of its copy, as an unchanged file and an appended log do.
@@ -117,7 +146,7 @@ func (m *manifest) compare(dir string, f file) (current version, isIntact bool) 
 		return current, false
 	}
 	current = versionOf(info)
-	return current, (current == f.Version && !f.IsRecent) || hasPrefix(path, copyPath(dir, f.Path))
+	return current, (current == f.Version && !f.IsRecent) || hasPrefix(path, f.copyPath(dir))
 }
 
 func hasPrefix(path, prefixPath string) bool {
@@ -145,40 +174,26 @@ func hasPrefix(path, prefixPath string) bool {
 
 var moreModels = lazyregexp.New(`, \d+ more$`)
 
-// hasCopiesOfModels reports whether all models that a worker's warning calls lost have a copy. Workers of all releases know nothing of
-// the backup, and send only text.
+// hasCopiesOfModels reports whether all models that a worker's warning calls lost have a copy.
 func (m *manifest) hasCopiesOfModels(warning, workDir string, copies []file) bool {
 	for _, f := range copies {
-		name, _ := filepath.Rel(workDir, filepath.Join(m.Root, f.Path)) // without a name, nothing matches
-		for _, separator := range []string{": ", ", "} {
-			warning = strings.Replace(warning, separator+strings.ToValidUTF8(filepath.ToSlash(name), "?")+" was ", separator, 1)
-		}
+		warning = m.withoutModel(warning, workDir, f)
 	}
 	return !strings.Contains(warning, " was ") && (m.HasAllModels || !moreModels().MatchString(warning))
 }
 
-func (m *manifest) describeChanges(dir string, changed []file) sweeps.Warning {
-	const maxListed = 6
-	var names []string
-	var size int64
-	for _, f := range changed {
-		names = append(names, f.Path)
-		size += f.Version.Size
-	}
-	problem := fmt.Sprintf("since the sweep began, a trial or you replaced or deleted %s in the project (%s); the versions from before the sweep (%s) are in %s",
-		plural.Count(len(names), "file"), plural.JoinAtMost(names, maxListed), bytesize.Format(size), copyPath(dir, ""))
+// isNamedByWorker reports whether a worker has seen a trial replace or delete a file.
+func (m *manifest) isNamedByWorker(st *sweeps.SweepStatus, f file) bool {
+	return slices.ContainsFunc(st.AllWarnings, func(w sweeps.Warning) bool {
+		return w.Kind == sweeps.WarnReplacedModel && m.withoutModel(w.Problem, st.WorkDir, f) != w.Problem
+	})
+}
 
-	original := filepath.Join(m.Root, names[0])
-	restore := shell.Quote("cp", "-p", copyPath(dir, names[0]), original)
-	if !fileio.IsDir(filepath.Dir(original)) {
-		restore = shell.Quote("mkdir", "-p", filepath.Dir(original)) + " && " + restore
+// withoutModel removes a file from a worker's warning about lost models. Workers of all releases know nothing of the backup, and send only text.
+func (m *manifest) withoutModel(warning, workDir string, f file) string {
+	name, _ := filepath.Rel(workDir, filepath.Join(m.Root, f.Path)) // without a name, nothing matches
+	for _, separator := range []string{": ", ", "} {
+		warning = strings.Replace(warning, separator+strings.ToValidUTF8(filepath.ToSlash(name), "?")+" was ", separator, 1)
 	}
-	fix := fmt.Sprintf("to restore a file, copy it back: `%s`", restore)
-	if len(names) > 1 && m.IsPruned { // before, the directory also has the beginnings of logs that have grown
-		fix += fmt.Sprintf("\nto restore all of them, even those that you edited: `%s`", shell.Quote("cp", "-R", copyPath(dir, "")+"/.", m.Root))
-	}
-	return sweeps.Warning{
-		Kind: sweeps.WarnReplacedFiles, Trial: sweeps.WholeSweep,
-		Problem: strings.ToValidUTF8(problem, "?"), Fix: strings.ToValidUTF8(fix, "?"),
-	}
+	return warning
 }

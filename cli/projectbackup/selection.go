@@ -21,6 +21,29 @@ type Project struct {
 	WorkDir string
 	Inputs  []string // the declared files and directories, absolute or relative to WorkDir
 	Outputs sweeps.Outputs
+	// IsFinalModel says that the sweep trains a final model, so that the files which it writes are results and not leftovers.
+	IsFinalModel bool
+}
+
+// root returns the directory to back up. A repository of dotfiles is not the project.
+func (p Project) root() string {
+	if repository := code.RepositoryOf(p.WorkDir); !containsUserHome(repository) {
+		return repository
+	}
+	return p.WorkDir
+}
+
+// containsUserHome reports whether a directory is the user's home directory, or is above it.
+func containsUserHome(dir string) bool {
+	userHome, err := os.UserHomeDir()
+	return err == nil && fileio.Contains(resolveLinks(dir), resolveLinks(userHome))
+}
+
+// Gaps describes what a backup lacks. Its paths are relative to the project.
+type Gaps struct {
+	Models     []string // those that are neither backed up nor hidden from the trials
+	Dirs       []string // those that were not searched completely
+	IsUserHome bool     // the project is the user's home directory, so only models were taken from its subdirectories
 }
 
 // priority orders the files of a backup.
@@ -38,13 +61,16 @@ type candidate struct {
 	priority priority
 }
 
-// findCandidates returns the files that a run may have left, in the order of their priority. It also returns the visible models that it
-// leaves out, because they belong to a series.
-func (p Project) findCandidates(root, home string) (list []candidate, olderModels []string) {
-	isRestorable := code.UneditedFiles(root)
+// findCandidates returns the files that a run may have left, in the order of their priority. The models of the gaps belong to a series.
+func (p Project) findCandidates(root, home string) (list []candidate, gaps Gaps) {
+	gaps.IsUserHome = containsUserHome(root)
+	isRestorable := code.RestorableFiles(root)
 	resolvedRoot, _ := filepath.EvalSymlinks(root) // without a root, there are no files
 	inspect := func(dir string, e fs.DirEntry) (c candidate, isWanted bool) {
 		path := filepath.Join(dir, e.Name())
+		if gaps.IsUserHome && dir != root && !outputpaths.IsModel(path) {
+			return c, false
+		}
 		if strings.HasPrefix(e.Name(), ".") || isRestorable[path] || isSource(path) || p.isInput(path) {
 			return c, false
 		}
@@ -60,8 +86,8 @@ func (p Project) findCandidates(root, home string) (list []candidate, olderModel
 		name, _ := filepath.Rel(root, path) // the search stays below the root
 		return candidate{newFile(name, info), p.priorityOf(path)}, true
 	}
-	search := code.Search{Roots: []string{p.WorkDir, root}, Since: time.Now(), Links: true, Skip: home}
-	search.Run(func(l code.Listing) {
+	search := code.Search{Roots: []string{p.WorkDir, root}, Since: time.Now(), Links: true, Skip: home, MaxOfKind: maxFiles}
+	missed := search.Run(func(l code.Listing) {
 		for _, e := range l.Files {
 			if c, isWanted := inspect(l.Dir, e); isWanted {
 				list = append(list, c)
@@ -86,12 +112,16 @@ func (p Project) findCandidates(root, home string) (list []candidate, olderModel
 			if i == 0 {
 				list = append(list, c)
 			} else if c.priority == visibleModel && outputpaths.HasModelName(c.Path) { // otherwise, the series may be a dataset of tensors
-				olderModels = append(olderModels, c.Path)
+				gaps.Models = append(gaps.Models, c.Path)
 			}
 		}
 	})
+	for _, dir := range missed {
+		name, _ := filepath.Rel(root, dir) // the search stays below the root
+		gaps.Dirs = append(gaps.Dirs, name)
+	}
 	slices.SortFunc(list, compareCandidates)
-	return list, olderModels
+	return list, gaps
 }
 
 func compareCandidates(a, b candidate) int {

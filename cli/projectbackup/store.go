@@ -4,11 +4,14 @@
 // A backup belongs to its sweep, and not to a process. Whoever first sees that the sweep has ended drops the copies of unchanged files:
 // the home's coordinator, or a client if the coordinator has another home. The other copies stay until the sweep is removed. No file is
 // ever restored, because the change may be the user's own.
+//
+// Before a sweep that has stopped continues, its backup is renewed. A path then has several copies if the user has changed it meanwhile.
 package projectbackup
 
 import (
 	"bytes"
 	"encoding/gob"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -29,8 +32,14 @@ func Open(home string) Store { return Store{dir: filepath.Join(home, "originals"
 type manifest struct {
 	Sweep         sweeps.SweepID
 	Root, Machine string // where the project is
-	Files         []file // in the order of their priority
-	HasAllModels  bool
+	// Project is zero in the backups of releases up to 583e855c, and so are Coordinator and StartTime.
+	Project Project
+	// Coordinator is the address that has accepted the sweep from a client.
+	Coordinator string
+	// StartTime is when the backup was taken or last renewed.
+	StartTime    time.Time
+	Files        []file // in the order of their copies, and so of their priority
+	HasAllModels bool
 	// IsPruned says that the sweep has ended, and that only changed files have a copy.
 	IsPruned bool
 	// PrunedEnd is the end of the sweep for which the copies were dropped, in milliseconds. RenewTime is when they were last made again.
@@ -42,9 +51,17 @@ type manifest struct {
 type file struct {
 	Path    string // relative to the root
 	Version version
+	// Slot is above 0 if the backup already had a copy of this path.
+	Slot int
+	// IsFromRenewal says that the user wrote this version while the sweep was stopped.
+	IsFromRenewal bool
 	// IsRecent says that another write could follow within the resolution of the file system's clock, so that the version proves nothing.
 	IsRecent  bool
 	IsDropped bool // its copy
+	// IsReplaced says that the file was found replaced at an end of the sweep, which has continued since.
+	IsReplaced bool
+	// HasLateChange says that the file was last changed after the sweep's end. A trial may still have replaced it before.
+	HasLateChange bool
 	// RestoredVersion is set if the copy was dropped after the file had been written again with its earlier content.
 	RestoredVersion version
 }
@@ -64,11 +81,21 @@ func (s Store) backupDir(id sweeps.SweepID) string {
 	return filepath.Join(s.dir, fileio.SafeName(string(id)))
 }
 
-func copyPath(backupDir, path string) string { return filepath.Join(backupDir, "files", path) }
+// copyDir returns the directory with the copies of a slot: files, files-2, and so on.
+func copyDir(backupDir string, slot int) string {
+	if slot == 0 {
+		return filepath.Join(backupDir, "files")
+	}
+	return filepath.Join(backupDir, fmt.Sprint("files-", slot+1))
+}
+
+func (f file) copyPath(backupDir string) string {
+	return filepath.Join(copyDir(backupDir, f.Slot), f.Path)
+}
 
 // hasCopy also notices a copy that the user has deleted.
 func (f file) hasCopy(backupDir string) bool {
-	return !f.IsDropped && fileio.Exists(copyPath(backupDir, f.Path))
+	return !f.IsDropped && fileio.Exists(f.copyPath(backupDir))
 }
 
 func readManifest(backupDir string) (m manifest, err error) {
@@ -87,15 +114,35 @@ func (m manifest) write(backupDir string) error {
 	return fileio.Replace(filepath.Join(backupDir, "manifest"), data.Bytes())
 }
 
-// unprunedManifests describes the backups of the sweeps that are not known to have ended.
-func (s Store) unprunedManifests() (list []manifest) {
+func (s Store) manifests() (list []manifest) {
 	entries, _ := os.ReadDir(s.dir) // without the directory, there are none
 	for _, e := range entries {
-		if m, err := readManifest(filepath.Join(s.dir, e.Name())); err == nil && !m.IsPruned {
+		if m, err := readManifest(filepath.Join(s.dir, e.Name())); err == nil {
 			list = append(list, m)
 		}
 	}
 	return list
+}
+
+// update changes the manifest of a sweep, if it has one. Its callers can do without the change, so it reports no error.
+func (s Store) update(id sweeps.SweepID, change func(*manifest)) {
+	pruneMu.Lock()
+	defer pruneMu.Unlock()
+	if m, err := readManifest(s.backupDir(id)); err == nil {
+		change(&m)
+		_ = m.write(s.backupDir(id))
+	}
+}
+
+// Size returns the bytes of a sweep's copies.
+func (s Store) Size(id sweeps.SweepID) (size int64) {
+	m, _ := readManifest(s.backupDir(id)) // without a backup, there are no files
+	for _, f := range m.Files {
+		if f.hasCopy(s.backupDir(id)) {
+			size += f.Version.Size
+		}
+	}
+	return size
 }
 
 // Remove deletes the backup of a sweep, if it has one.

@@ -175,6 +175,7 @@ func (a *commands) applyEdit(ctx context.Context, cl *home.Client, st *sweeps.Sw
 		}
 	}
 	e.Preview = false
+	defer cl.RenewBackup(ctx, string(st.ID))()
 	if st, _, err = cl.Edit(ctx, string(st.ID), e); err != nil {
 		return err
 	}

@@ -117,6 +117,35 @@ func TestASweepOverwritesTheUsersFiles(t *testing.T) {
 	}
 }
 
+// The user trains by hand whenever the sweep has stopped. Each way to continue it keeps that model, beside the earlier ones.
+func TestAModelTrainedByHandSurvivesAContinuedSweep(t *testing.T) {
+	t.Parallel()
+	laptop := newClassifierProject(t)
+	const line = "swath run sweep.yaml --name train --slots 1"
+	trainByHand := func(lr string) { laptop.ok("python3 train.py --lr " + lr + " && cp clf.pkl ~/mine/" + lr) }
+	wantRestored := func(lr string, continued harness.Outcome) {
+		t.Helper()
+		script := regexp.MustCompile("`(sh [^`]+)`").FindStringSubmatch(strings.Join(strings.Fields(continued.Err), " "))
+		if script == nil {
+			t.Fatalf("no command restores the files:\n%s", continued.Err)
+		}
+		laptop.ok("! cmp -s clf.pkl ~/mine/" + lr + " && " + script[1] + " && cmp clf.pkl ~/mine/" + lr)
+	}
+
+	laptop.ok("touch ~/hold")
+	run := laptop.start(line)
+	laptop.await("test $(wc -l <history.log) = 2")
+	laptop.pressCtrlC(run).Want(t, 130)
+	laptop.ok("rm ~/hold")
+	trainByHand("0.6")
+	wantRestored("0.6", laptop.ok(line))
+
+	trainByHand("0.7")
+	wantRestored("0.7", laptop.ok("swath extend train/best lr=0.3"))
+	laptop.ok("cmp ~/.swath/originals/*/files/clf.pkl ~/mine/clf.pkl")
+	laptop.ok("swath ls | grep -E ' [1-9][0-9]* bytes '") // the sweep has no other files than the copies
+}
+
 // The same script runs on the worker of a coordinator. The copies are in the home of whoever submits.
 func TestASubmittedSweepOverwritesTheUsersFiles(t *testing.T) {
 	t.Parallel()
@@ -145,6 +174,11 @@ func TestASubmittedSweepOverwritesTheUsersFiles(t *testing.T) {
 			t.Errorf("copies remain after rm %s:\n%s", c.sweep, copies)
 		}
 	}
+
+	// Someone else removes a sweep before its submitter has seen it end.
+	laptop.ok("swath submit sweep.yaml --name unseen" + otherHome + " && swath watch unseen && swath rm unseen --yes")
+	laptop.ok("swath ls"+otherHome).WantStderr(t, "a sweep of yours was removed")
+	laptop.wantCopiesOfReplacedFiles("~/other")
 	laptop.pressCtrlC(worker)
 	laptop.pressCtrlC(coordinator)
 }

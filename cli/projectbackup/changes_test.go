@@ -1,0 +1,172 @@
+package projectbackup
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"swath/sweeps"
+)
+
+func TestThePrintedCommandRestoresFilesBelowLinks(t *testing.T) {
+	f := newFixture(t)
+	scratch := t.TempDir()
+	for _, name := range []string{"results", "runs"} {
+		f.check(os.Mkdir(filepath.Join(scratch, name), 0o755))
+		f.link(filepath.Join(scratch, name), name)
+	}
+	f.link(filepath.Join(scratch, "model.pt"), "model.pt")
+	names := []string{"model.pt", "results/a.csv", "results/it's $b.csv", "results/deep/c.csv", "runs/1/d.csv"}
+	if runtime.GOOS == "linux" {
+		names = append(names, "latin1-\xe9.csv")
+	}
+	for _, name := range names {
+		f.write(name, "mine", 5)
+	}
+	f.take("s1")
+	for _, name := range names {
+		f.write(name, "trial", 0)
+	}
+	for _, name := range []string{"model.pt", "runs", "results/deep"} { // the first two leave links without a target
+		f.check(os.RemoveAll(filepath.Join(scratch, name)))
+	}
+	f.restoreAll(f.status(sweeps.SweepFinished, time.Now()))
+	for _, name := range names {
+		if text := f.read(name); text != "mine" {
+			t.Errorf("%s has %q", name, text)
+		}
+	}
+}
+
+func TestAChangeAfterTheEndKeepsItsCopyButIsNotReported(t *testing.T) {
+	f := newFixture(t)
+	for _, name := range []string{"a.csv", "b.csv", "drafts/old.tex", "model.pt", "paper.tex"} {
+		f.write(name, "first", 5)
+	}
+	f.take("s1")
+	for _, name := range []string{"a.csv", "b.csv", "model.pt"} {
+		f.write(name, "trial", 0)
+	}
+	end := f.instant()
+	f.write("paper.tex", "later", 0)
+	f.write("model.pt", "later", 0)
+	f.check(os.Remove(f.path("drafts/old.tex")))
+
+	if notes := f.status(sweeps.SweepFinished, end); len(notes) != 1 || !strings.Contains(notes[0].Problem, "2 files") {
+		t.Fatalf("got %v, want a note about the two tables", notes)
+	}
+	f.wantCopies("s1", "a.csv", "b.csv", "drafts/old.tex", "model.pt", "paper.tex")
+
+	// A worker has seen that a trial replaced the model. And what was reported stays so, even after an edit that adds no trials.
+	lost := sweeps.Warning{Kind: sweeps.WarnReplacedModel, Problem: "a model from before the sweep is lost: model.pt was replaced"}
+	f.write("a.csv", "later", 0)
+	f.renew(sweeps.SweepFinished, end)
+	f.EndRenewal("s1")
+	f.restoreAll(f.status(sweeps.SweepFinished, end, lost))
+	for name, want := range map[string]string{"a.csv": "first", "b.csv": "first", "model.pt": "first", "paper.tex": "later"} {
+		if text := f.read(name); text != want {
+			t.Errorf("after the restore, %s has %q, want %q", name, text, want)
+		}
+	}
+}
+
+func TestAContinuedSweepCopiesWhatTheUserHasChanged(t *testing.T) {
+	for _, state := range []sweeps.SweepState{sweeps.SweepFinished, sweeps.SweepPaused} {
+		f := newFixture(t)
+		f.write("model.pt", "first", 5)
+		f.write("table.csv", "first", 5)
+		f.take("s1")
+		all := []string{"leftover.csv", "model.pt", "table.csv", "new.pt"}
+		for _, name := range all[:3] {
+			f.write(name, "trial", 0)
+		}
+		stop := f.instant()
+		f.status(state, stop)
+		f.write("model.pt", "by hand", 0)
+		f.write("new.pt", "by hand", 0)
+		f.renew(state, stop)
+		f.renew(state, stop) // both the client and the coordinator renew
+		for _, name := range all {
+			f.write(name, "another trial", 0)
+		}
+
+		f.restoreAll(f.status(sweeps.SweepFinished, f.instant()))
+		for name, want := range map[string]string{"leftover.csv": "another trial", "model.pt": "by hand", "new.pt": "by hand", "table.csv": "first"} {
+			if text := f.read(name); text != want {
+				t.Errorf("%s: after the restore, %s has %q, want %q", state, name, text, want)
+			}
+		}
+		if text, _ := os.ReadFile(copyPath(f.backupDir("s1"), "model.pt")); string(text) != "first" {
+			t.Errorf("%s: the kept copy has %q", state, text)
+		}
+	}
+}
+
+func TestLeftoversOfASearchAreNotCopiedAgain(t *testing.T) {
+	f := newFixture(t)
+	const predictions = "predictions.npy"
+	run := func(id sweeps.SweepID, written ...string) {
+		f.take(id)
+		f.instant()
+		for _, name := range written {
+			f.write(name, "trial of "+string(id), 0)
+		}
+		f.statusOf(id, sweeps.SweepFinished, f.instant())
+	}
+	f.write(predictions, "mine", 5)
+	f.write("clf.pkl", "mine", 5)
+	run("s1", predictions, "clf.pkl", "new.csv")
+	run("s2", predictions, "clf.pkl", "new.csv")
+	f.wantCopies("s2", "clf.pkl", "new.csv") // a model is always copied, and no sweep had a copy of the table
+	if size := f.Size("s2"); size != 2*int64(len("trial of s1")) {
+		t.Errorf("the size of two kept copies is %d", size)
+	}
+
+	f.write(predictions, "by hand", 0)
+	run("idle")
+	run("s3", predictions)
+	f.wantCopies("s3", predictions)
+
+	f.project.IsFinalModel = true
+	run("final", predictions)
+	f.wantCopies("final", predictions)
+	f.project.IsFinalModel = false
+	run("s4", predictions)
+	f.wantCopies("s4", predictions)
+
+	for _, id := range []sweeps.SweepID{"s1", "s3", "s4", "final"} {
+		f.check(f.Remove(id))
+	}
+	run("s5", predictions)
+	f.wantCopies("s5", predictions)
+}
+
+func TestASweepThatAnotherClientRemovedKeepsOnlyReplacedFiles(t *testing.T) {
+	f := newFixture(t)
+	f.write("same.csv", "first", 5)
+	f.write("model.pt", "first", 5)
+	for id, address := range map[sweeps.SweepID]string{"removed": "server:7420", "running": "server:7420", "elsewhere": "other:7420", "submitting": ""} {
+		f.take(id)
+		f.RecordCoordinator(id, address)
+	}
+	f.write("model.pt", "trial", 0)
+
+	f.PruneRemovedSweeps("server:7420", func() ([]*sweeps.SweepStatus, error) { return nil, errors.New("no answer") })
+	f.wantCopies("removed", "model.pt", "same.csv")
+
+	dirs := f.PruneRemovedSweeps("server:7420", func() ([]*sweeps.SweepStatus, error) {
+		return []*sweeps.SweepStatus{{Sweep: &sweeps.Sweep{ID: "running"}}}, nil
+	})
+	if !slices.Equal(dirs, []string{f.backupDir("removed")}) {
+		t.Errorf("copies are said to remain in %v", dirs)
+	}
+	f.wantCopies("removed", "model.pt")
+	for _, id := range []sweeps.SweepID{"running", "elsewhere", "submitting"} {
+		f.wantCopies(id, "model.pt", "same.csv")
+	}
+}

@@ -1,0 +1,96 @@
+package projectbackup
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"swath/internal/bytesize"
+	"swath/internal/fileio"
+	"swath/internal/plural"
+	"swath/internal/shell"
+	"swath/sweeps"
+)
+
+// describeChanges returns the note about replaced files. Its commands restore the newest copy of each.
+func (m *manifest) describeChanges(dir string, changed []file) sweeps.Warning {
+	const maxListed = 6
+	var names, copyDirs []string
+	var size int64
+	versions := "the versions from before the sweep"
+	newest := map[string]file{}
+	for _, f := range changed {
+		if _, isListed := newest[f.Path]; !isListed {
+			names = append(names, f.Path)
+		}
+		newest[f.Path] = f
+		copyDirs = append(copyDirs, copyDir(dir, f.Slot))
+		size += f.Version.Size
+		if f.IsFromRenewal {
+			versions = "the earlier versions"
+		}
+	}
+	slices.Sort(copyDirs)
+	problem := fmt.Sprintf("since the sweep began, a trial or you replaced or deleted %s in the project (%s); %s (%s) are in %s",
+		plural.Count(len(names), "file"), plural.JoinAtMost(names, maxListed), versions, bytesize.Format(size), plural.List(slices.Compact(copyDirs)))
+
+	var commands []string
+	for _, name := range names {
+		commands = append(commands, m.restoreCommand(dir, newest[name]))
+	}
+	fix := fmt.Sprintf("to restore a file, copy it back: `%s`", commands[0])
+	// A script needs no recursive copy, which fails below a link, and would also undo the changes that the note leaves out.
+	needsScript := len(commands) > 1 || !utf8.ValidString(commands[0])
+	if script := filepath.Join(dir, "restore.sh"); needsScript && writeScript(script, commands) == nil {
+		fix += fmt.Sprintf("\nto restore all of them, even those that you edited: `%s`", shell.Quote("sh", script))
+	}
+	return sweeps.Warning{
+		Kind: sweeps.WarnReplacedFiles, Trial: sweeps.WholeSweep,
+		Problem: strings.ToValidUTF8(problem, "?"), Fix: strings.ToValidUTF8(fix, "?"),
+	}
+}
+
+func (m *manifest) restoreCommand(dir string, f file) string {
+	original := filepath.Join(m.Root, f.Path)
+	if !fileio.IsFile(original) { // cp does not write through a link whose target is deleted
+		original = resolveLinks(original)
+	}
+	command := shell.Quote("cp", "-p", f.copyPath(dir), original)
+	if !fileio.IsDir(filepath.Dir(original)) {
+		return shell.Quote("mkdir", "-p", filepath.Dir(original)) + " && " + command
+	}
+	return command
+}
+
+// writeScript writes a script that runs all commands, and fails if one of them does. It leaves an identical script alone.
+func writeScript(path string, commands []string) error {
+	const onFailure = " || status=1\n"
+	text := "status=0\n" + strings.Join(commands, onFailure) + onFailure + "exit $status\n"
+	if old, err := os.ReadFile(path); err == nil && string(old) == text {
+		return nil
+	}
+	return fileio.Replace(path, []byte(text))
+}
+
+// resolveLinks returns where a path leads, even if that place does not exist.
+func resolveLinks(path string) string {
+	if resolved, err := filepath.EvalSymlinks(path); err == nil {
+		return resolved
+	}
+	if path == filepath.Dir(path) {
+		return path
+	}
+	dir := resolveLinks(filepath.Dir(path))
+	target, err := os.Readlink(path)
+	switch {
+	case err != nil:
+		return filepath.Join(dir, filepath.Base(path))
+	case filepath.IsAbs(target):
+		return target
+	default:
+		return filepath.Join(dir, target)
+	}
+}

@@ -1,0 +1,102 @@
+package projectbackup
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"swath/sweeps"
+)
+
+// Renew prepares the backup of a sweep that has stopped for more trials. It copies the files again whose copies were dropped, and those
+// that the user has changed since the last trial. isInterrupted says that no coordinator runs the sweep, and listTrials visits its trials.
+// Other sweeps do not count toward the limit, so that the sweep keeps the protection that it had.
+func (s Store) Renew(ctx context.Context, sw *sweeps.Sweep, isInterrupted bool, listTrials func(visit func(*sweeps.Trial) bool) error) error {
+	dir := s.backupDir(sw.ID)
+	m, err := readManifest(dir)
+	if err != nil || !hasStopped(sw, isInterrupted) {
+		return nil // the sweep has no backup, or its trials are changing the files
+	}
+	stop := m.StartTime
+	err = listTrials(func(t *sweeps.Trial) bool {
+		stop = slices.MaxFunc([]time.Time{stop, t.Started, t.Ended}, time.Time.Compare)
+		return true
+	})
+	if err != nil {
+		return err
+	}
+	m.Project.WorkDir = cmp.Or(m.Project.WorkDir, m.Root)
+	start := time.Now()
+	candidates, _ := m.Project.findCandidates(m.Root, filepath.Dir(s.dir)) // the submission has named the gaps
+
+	c, err := s.newCopier(ctx, m.Root, func(sweeps.SweepID) bool { return false })
+	if err != nil {
+		return err
+	}
+	defer c.close()
+	pruneMu.Lock()
+	defer pruneMu.Unlock()
+	if m, err = readManifest(dir); err != nil { // a query may have pruned it meanwhile
+		return err
+	}
+	if sw.State.Terminal() && !m.IsPruned && m.PrunedEnd != sw.Ended.UnixMilli() { // no query has seen this end yet
+		m.pruneAtEnd(dir, sw.Ended)
+	}
+	for i, f := range m.Files {
+		m.Files[i].IsReplaced = f.IsReplaced || (m.IsPruned && !f.IsDropped && !f.HasLateChange)
+	}
+	m.IsPruned, m.RenewTime = false, time.Now()
+	if err := m.write(dir); err != nil { // from now on, queries of other processes leave the new copies alone
+		return err
+	}
+	copies, err := c.copyAll(ctx, &m, m.selectForRenewal(dir, candidates, stop))
+	if err != nil {
+		return err
+	}
+	for _, f := range copies {
+		if err := placeFile(os.Rename, f.copyPath(c.dir), f.copyPath(dir)); err != nil {
+			return err
+		}
+		m.Files = slices.DeleteFunc(m.Files, func(old file) bool { return old.Path == f.Path && old.Slot == f.Slot })
+		m.Files = append(m.Files, f)
+	}
+	m.StartTime, m.RenewTime = start, time.Now()
+	return m.write(dir)
+}
+
+// hasStopped reports whether no trial of a sweep is changing files.
+func hasStopped(sw *sweeps.Sweep, isInterrupted bool) bool {
+	return isInterrupted || (sw.State != sweeps.SweepRunning && sw.Counts.Running == 0)
+}
+
+// selectForRenewal returns the candidates that need a new copy, each with a slot that has no copy of its path.
+func (m *manifest) selectForRenewal(dir string, candidates []candidate, stop time.Time) (selected []candidate) {
+	entries := map[string][]file{}
+	for _, f := range m.Files {
+		entries[f.Path] = append(entries[f.Path], f)
+	}
+	for _, c := range candidates {
+		lacksCopy, hasCurrentCopy := false, false
+		c.Slot = len(entries[c.Path])
+		for _, f := range entries[c.Path] {
+			if !f.hasCopy(dir) {
+				lacksCopy, c.Slot = true, f.Slot
+			} else if f.Version == c.Version {
+				hasCurrentCopy = true
+			}
+		}
+		c.IsFromRenewal = c.Version.ChangeTime > stop.UnixNano()
+		if !hasCurrentCopy && (lacksCopy || c.IsFromRenewal) {
+			selected = append(selected, c)
+		}
+	}
+	return selected
+}
+
+// EndRenewal lets the next query drop the copies of [Store.Renew], because the sweep got no trials after all.
+func (s Store) EndRenewal(id sweeps.SweepID) {
+	s.update(id, func(m *manifest) { m.RenewTime = time.Time{} }) // otherwise, the renewal expires
+}
