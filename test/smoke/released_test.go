@@ -5,6 +5,7 @@ package smoke_test
 import (
 	"bytes"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -183,7 +184,7 @@ func TestReleasedHomeKeepsSettingsFinalValuesAndReplacedFiles(t *testing.T) {
 			for name, want := range files {
 				got, err := os.ReadFile(filepath.Join(out, name))
 				if string(got) != want {
-					t.Errorf("%s of %s has %q, want %q; error %v", name, trial, got, want, err)
+					t.Errorf("%s of %s has %q, want %q; error %v\n%s", name, trial, got, want, err, swath("explain", trial).Out)
 				}
 			}
 		}
@@ -379,7 +380,7 @@ func TestReleasedHomeChoosesAnAwaitedObjective(t *testing.T) {
 	t.Parallel()
 	harness.EachRelease(t, func(t *testing.T, dir, home string) {
 		if !harness.HasSweep(t, dir, "awaiting") {
-			return // a release before 69bcef0d
+			return // a release other than 69bcef0d
 		}
 		swath := func(args ...string) harness.Outcome {
 			t.Helper()
@@ -407,7 +408,7 @@ func TestReleasedHomeKeepsAnExcludedWorker(t *testing.T) {
 	t.Parallel()
 	harness.EachRelease(t, func(t *testing.T, dir, home string) {
 		if !harness.HasSweep(t, dir, "excluded") {
-			return // a release before 69bcef0d
+			return // a release other than 69bcef0d
 		}
 		for _, name := range []string{"interrupted", "resting"} { // a coordinator would continue them
 			harness.RunInProcess(t, "pause", name, "--home", home).Want(t, 0)
@@ -431,6 +432,93 @@ func TestReleasedHomeKeepsAnExcludedWorker(t *testing.T) {
 		})
 		swath("results", "excluded", "--where", "heads == 16", "--columns", "state,worker", "--format", "csv").
 			WantStdout(t, strings.Repeat("finished,two\n", 6))
+	})
+}
+
+// The gain over a checked baseline still uses only the added seeds after an upgrade, also with more of them.
+func TestReleasedHomeKeepsACheckedBaseline(t *testing.T) {
+	t.Parallel()
+	harness.EachRelease(t, func(t *testing.T, dir, home string) {
+		if !harness.HasSweep(t, dir, "checked") {
+			return // a release before 583e855c
+		}
+		swath := func(args ...string) harness.Outcome {
+			t.Helper()
+			return harness.RunInProcess(t, append(args, "--home", home)...).Want(t, 0)
+		}
+		wantGain := func(want float64) {
+			t.Helper()
+			status := harness.JSONValues(t, swath("status", "checked", "--json").Out)[0].(map[string]any)
+			baseline, _ := status["answer"].(map[string]any)["baseline"].(map[string]any)
+			if gain, _ := baseline["gain"].(float64); math.Abs(gain-want) > 1e-9 {
+				t.Errorf("the baseline is %v, want a gain of %g", baseline, want)
+			}
+		}
+		swath("rerun", "checked/0", "--yes")
+		wantGain(0.825 - 0.34)
+		swath("extend", "checked", "--best", "1", "--seeds", "7")
+		wantGain(0.835 - 0.335)
+	})
+}
+
+// An objective that the coordinator chose still ranks new attempts after an upgrade, and all models stay.
+func TestReleasedHomeKeepsAChosenObjective(t *testing.T) {
+	t.Parallel()
+	harness.EachRelease(t, func(t *testing.T, dir, home string) {
+		if !harness.HasSweep(t, dir, "chosen") {
+			return // a release before 583e855c
+		}
+		swath := func(args ...string) harness.Outcome {
+			t.Helper()
+			return harness.RunInProcess(t, append(args, "--home", home)...).Want(t, 0)
+		}
+		swath("rerun", "chosen/2", "--yes")
+		swath("status", "chosen", "--json").WantStdout(t, `"state":"finished"`, `"objective":"val_loss"`)
+		swath("results", "chosen", "--columns", "index,val_loss", "--format", "csv").WantStdout(t, "2,0.6\n1,0.7\n0,0.8\n")
+		for index := range 3 {
+			out := filepath.Join(t.TempDir(), "model")
+			swath("checkpoints", "get", fmt.Sprintf("chosen/%d", index), "--out", out)
+			want := fmt.Sprintf("model of x %d\n", index+1)
+			if got, err := os.ReadFile(filepath.Join(out, "state")); string(got) != want {
+				t.Errorf("the model is %q, want %q; error %v", got, want, err)
+			}
+		}
+	})
+}
+
+// A sweep that has paused for repeated failures gets no trial from an upgraded coordinator until it is resumed, and then runs to its end.
+func TestReleasedHomeKeepsPausesForFailures(t *testing.T) {
+	t.Parallel()
+	harness.EachRelease(t, func(t *testing.T, dir, home string) {
+		if !harness.HasSweep(t, dir, "outage") {
+			return // a release before 583e855c
+		}
+		for _, name := range []string{"interrupted", "resting"} { // a coordinator would continue them
+			harness.RunInProcess(t, "pause", name, "--home", home).Want(t, 0)
+		}
+		_, addr := harness.StartCoordinator(t, home)
+		harness.StartWorker(t, addr, "--slots", "2", "--gpus", "none")
+		swath := func(args ...string) harness.Outcome {
+			t.Helper()
+			return harness.RunInProcess(t, append(args, "--coordinator", addr)...).Want(t, 0)
+		}
+		swath("rerun", "chosen/0", "--yes") // its end shows that the worker gets trials
+		swath("watch", "chosen")
+
+		for _, sweep := range []struct {
+			name, reason string
+			finished     int
+		}{
+			{"broken", "its first 10 trials all failed with the same error", 0},
+			{"outage", "its last 10 trials all failed with the same error", 2},
+		} {
+			swath("status", sweep.name, "--json").
+				WantStdout(t, `"state":"paused"`, sweep.reason, `"running":0,`, fmt.Sprintf(`"finished":%d,"failed":10,`, sweep.finished))
+			swath("resume", sweep.name)
+			swath("rerun", sweep.name, "--failed")
+			swath("watch", sweep.name)
+			swath("status", sweep.name, "--json").WantStdout(t, `"state":"finished"`, fmt.Sprintf(`"finished":%d,"failed":0,`, sweep.finished+12))
+		}
 	})
 }
 

@@ -8,6 +8,7 @@ to=$here/$2
 work=/tmp/swath-home # a path that says nothing of the machine
 rm -rf "$work"
 mkdir "$work" "$work/one" "$work/shared" "$work/project" "$work/settings" "$work/seeds" "$work/line" "$work/varied" "$work/ranged" "$work/guessed"
+mkdir -p "$work/overwriting/results"
 swath=$work/swath # the home records the program's path
 cp "$1" "$swath"
 cp "$here"/sweeps/*.yaml "$work"
@@ -18,6 +19,7 @@ cp "$here"/sweeps/oneline.* "$work/line"
 cp "$here"/sweeps/oneline.sh "$work/varied/varied.sh"
 cp "$here"/sweeps/ranged.sh "$work/ranged"
 cp "$here"/sweeps/guessed.sh "$work/guessed"
+cp "$here"/sweeps/overwriting.yaml "$work/overwriting"
 for project in local uploaded recorded; do
 	mkdir -p "$work/$project/data"
 	cp "$here"/sweeps/cached.* "$work/$project"
@@ -30,7 +32,14 @@ echo "name: desk" >swath.yaml # the worker of a run; it would have the name of t
 await() { # TEXT COMMAND...: until the command says it
 	local text=$1
 	shift
-	until "$@" 2>&1 | grep -q "$text"; do sleep 0.2; done
+	local deadline=$((SECONDS + 60)) # a release may no longer reach the state
+	until "$@" 2>&1 | grep -q "$text"; do
+		if ((SECONDS > deadline)); then
+			echo "$* does not say $text" >&2
+			exit 1
+		fi
+		sleep 0.2
+	done
 }
 run() { # SWEEP SLOTS [FLAG...]
 	"$swath" run "$1.yaml" --slots "$2" --gpus none --checkpoint-every 1s "${@:3}" >>log 2>&1 &
@@ -57,7 +66,7 @@ SWATH_COORDINATOR=$(cat home/coordinator.addr)
 export SWATH_COORDINATOR
 "$swath" worker --home one --name one --slots 2 --gpus none >>log 2>&1 &
 worker=$!
-for name in finished failed reused settled resumed suggested compared derived final unclear tested replaced; do
+for name in finished failed reused settled resumed suggested compared derived final unclear tested replaced checked chosen; do
 	"$swath" submit $name.yaml
 	"$swath" watch $name >>log 2>&1 || true
 done
@@ -68,6 +77,8 @@ for name in private edited; do
 done
 "$swath" rerun replaced/0 --yes
 "$swath" watch replaced >>log 2>&1
+"$swath" extend checked --best 1 --seeds 5
+"$swath" watch checked >>log 2>&1
 (cd settings && "$swath" submit configured.yaml)
 "$swath" watch configured >>log 2>&1
 (cd seeds && "$swath" submit seeded.yaml)
@@ -96,15 +107,13 @@ await '"finished":3' "$swath" status ranged --json
 "$swath" plan ranged/ranged.yaml --limit 7 --json >plan.jsonl 2>>log
 mv plan.jsonl ranged
 
-# A search whose client detaches before it has chosen the objective.
-touch hold
-"$swath" run awaiting.yaml >>log 2>&1 &
-run=$!
-await '"running":2' "$swath" status awaiting --json
-kill -INT "$run"
-wait "$run" || true
-rm hold
-await '"state":"paused"' "$swath" status awaiting --json
+# Grids that pause for repeated failures, from the start and after finished trials.
+touch fault
+for name in broken outage; do
+	"$swath" submit $name.yaml
+	await '"state":"paused"' "$swath" status $name --json
+done
+rm fault
 
 "$swath" submit cancelled.yaml
 await '"running":2' "$swath" status cancelled --json
@@ -114,26 +123,9 @@ await '"running":2' "$swath" status paused --json
 "$swath" pause paused
 await '"finished":2' "$swath" status paused --json
 
-# The worker "two" is excluded, because "one" finishes trials while "two" fails a block of invalid ones. Nobody is left to run the rest.
-touch hold-4-{1,2} hold-10-{1..6}
-"$swath" submit excluded.yaml
-await '"running":2' "$swath" status excluded --json
 "$swath" drain one
-"$swath" worker --home two --name two --slots 1 --gpus none >>log 2>&1 &
-second=$!
-await '"finished":4' "$swath" status excluded --json
-for rate in 1 2 3 4; do # one at a time, because outcomes may be reported in another order
-	rm hold-10-$rate
-	await "\"failed\":$rate" "$swath" status excluded --json
-done
-rm hold-4-{1,2}
-await '"finished":6' "$swath" status excluded --json
-rm hold-10-5
-await 'was excluded from this sweep' "$swath" status excluded --json
-rm hold-10-6
-await '"running":0' "$swath" status excluded --json
-kill "$worker" "$second"
-wait "$worker" "$second" || true
+kill "$worker"
+wait "$worker" || true
 kill "$coordinator"
 wait "$coordinator" || true
 unset SWATH_COORDINATOR
@@ -156,6 +148,12 @@ echo 6 >recorded/data/samples
 
 # A sweep without a file. The archive has the file that swath saves for it.
 (cd varied && "$swath" run --vary x=2,1 --slots 1 --gpus none -- sh varied.sh --x 9 --epochs 2) >>log 2>&1
+
+# A run that replaces one of the user's files, deletes another, and leaves a third alone.
+echo "model of the user" >overwriting/model.pt
+echo "scores of the user" >overwriting/results/scores.csv
+echo "notes of the user" >overwriting/notes.txt
+(cd overwriting && "$swath" run overwriting.yaml --slots 1 --gpus none) >>log 2>&1
 
 # A search that pauses, because its first trials lack the objective.
 sed -i 's/name: loss,/name: los,/' blind.yaml
@@ -196,10 +194,13 @@ done
 rm -f home/worker/0/{keeper.log,keeper.sock,machine.json} home/coordinator.machine
 rm -f home/code/environ-* # the environment of this script, which a detached run leaves for its trials
 : >home/worker/0/machine # the home is the machine's that opens it
+for manifest in home/originals/*/manifest; do # most other backups have copies of the program and of this script's log
+	grep -q "$work/overwriting" "$manifest" || rm -r "${manifest%/*}"
+done
 
 mkdir -p "$to"
-tar --create --sort=name --owner=0 --group=0 --numeric-owner home shared varied ranged guessed two/worker/0/id | gzip -9n >"$to/home.tar.gz"
-rm -rf shared # the tests unpack it at another path, so the answers must not depend on it
+tar --create --sort=name --owner=0 --group=0 --numeric-owner home shared varied ranged guessed overwriting | gzip -9n >"$to/home.tar.gz"
+rm -rf shared overwriting home/originals # the tests unpack them at another path, so the answers must not depend on them
 rm -r project settings seeds local uploaded recorded line varied ranged guessed # the source text must come from the home
 ask() {
 	echo "$ swath $*"
@@ -208,11 +209,11 @@ ask() {
 }
 {
 	ask ls --json
-	for name in finished failed reused settled resumed suggested compared derived private edited final unclear tested replaced configured seeded seeded-final corrected cached cached-uploaded recorded oneline varied blind ranged guessed awaiting excluded cancelled paused tentative shared resting interrupted; do
+	for name in finished failed reused settled resumed suggested compared derived private edited final unclear tested replaced configured seeded seeded-final corrected cached cached-uploaded recorded oneline varied blind ranged guessed overwriting checked chosen broken outage cancelled paused tentative shared resting interrupted; do
 		ask status $name --json
 		ask results $name --format json
 		ask results $name --format csv
-		[[ $name == final || $name == blind ]] || ask series $name --metric loss --format json
+		[[ $name == final || $name == blind || $name == broken ]] || ask series $name --metric loss --format json
 		ask checkpoints $name --json
 	done
 	ask results reused --columns index,trial,reused_from --format csv
@@ -238,7 +239,8 @@ ask() {
 	ask best corrected --json
 	ask best ranged --json
 	ask checkpoints get guessed/0 --out NEW_DIR --json
-	ask results excluded --columns index,state,attempts,worker --sort index --format csv
+	ask best checked --json
+	ask best chosen --json
 	ask logs ranged/0
 	ask logs guessed/0
 	ask logs oneline/0
