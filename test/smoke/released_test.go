@@ -184,13 +184,14 @@ func TestReleasedHomeKeepsSettingsFinalValuesAndReplacedFiles(t *testing.T) {
 			for name, want := range files {
 				got, err := os.ReadFile(filepath.Join(out, name))
 				if string(got) != want {
-					t.Errorf("%s of %s has %q, want %q; error %v\n%s", name, trial, got, want, err, swath("explain", trial).Out)
+					t.Errorf("%s of %s has %q, want %q; error %v", name, trial, got, want, err)
 				}
 			}
 		}
 		swath("explain", "replaced/0").WantStdout(t, "replaced the result of attempt 1, loss 0.8;")
 		for _, trial := range []string{"configured/1", "tested/1", "replaced/0"} {
-			swath("rerun", trial, "--yes")
+			// A lost or returned attempt shifts the numbers below, so a failure must show what happened to it.
+			t.Log(swath("rerun", trial, "--yes").Transcript(), swath("explain", trial).Out)
 		}
 
 		// The second digit is the attempt.
