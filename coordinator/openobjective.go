@@ -58,16 +58,15 @@ func isChoiceOfClient(e sweeps.Edit) bool { return e.Resumes && e.BaseVersion ==
 // tieWarnings warns if swath chose the objective of a sweep among equally likely metrics, and another of them prefers another winner.
 // It reads all trials, so it waits until none is running.
 func (o objectiveChooser) tieWarnings(sw *sweeps.Sweep, file *spec.Spec) sweeps.Warnings {
-	if sw.State == sweeps.SweepRunning || !spec.WasEditedFromOpenMetric(sw) {
+	if sw.State == sweeps.SweepRunning {
 		return nil
 	}
-	visitTrials := func(visit func(*sweeps.Trial) bool) error { return o.c.curves.Trials(sw, visit) }
-	choice, err := sweeps.ChooseObjective(visitTrials, false)
-	if err != nil || len(choice.Likely) < 2 || choice.Objective != file.Objective {
+	likely, err := o.c.Files.LikelyFiles(sw, file)
+	if err != nil || likely == nil || likely[0].Objective != file.Objective {
 		return nil
 	}
 	var trials []*sweeps.Trial
-	if visitTrials(func(t *sweeps.Trial) bool { trials = append(trials, t); return true }) != nil {
+	if o.c.curves.Trials(sw, func(t *sweeps.Trial) bool { trials = append(trials, t); return true }) != nil {
 		return nil
 	}
 	winner := o.soleWinner(file, trials)
@@ -76,14 +75,10 @@ func (o objectiveChooser) tieWarnings(sw *sweeps.Sweep, file *spec.Spec) sweeps.
 	}
 	winnerTrials := slices.DeleteFunc(slices.Clone(trials), func(t *sweeps.Trial) bool { return !slices.Contains(winner.Configuration.Trials, t.Index) })
 	var preferences []string
-	for _, name := range choice.Likely[1:] {
-		other, err := spec.Parse(spec.WithObjective(sw.Source, sweeps.Objective{Name: name, Goal: sweeps.InferGoal(name)}), sw.File)
-		if err != nil {
-			continue
-		}
+	for _, other := range likely[1:] {
 		best, own := o.soleWinner(other, trials), o.soleWinner(other, winnerTrials)
 		if best != nil && own != nil && best.Configuration.Mean != own.Configuration.Mean {
-			preferences = append(preferences, fmt.Sprintf("%s prefers trial %d", name, best.Trial.Index))
+			preferences = append(preferences, fmt.Sprintf("%s prefers trial %d", other.Objective.Name, best.Trial.Index))
 		}
 	}
 	if preferences == nil {

@@ -88,7 +88,11 @@ func (r *reporter) printResults(ctx context.Context, cl *home.Client, end *sweep
 	}
 	lostModels := end.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnReplacedModel })
 	for _, w := range slices.Concat(lostModels, end.resultWarnings()) { // they may have been printed hours ago
-		r.a.Warn("%s", w.Message())
+		text := w.Message()
+		if w.Kind == sweeps.WarnTiedObjectives { // the next step does not give its hint
+			text = w.String()
+		}
+		r.a.Warn("%s", text)
 	}
 	for _, w := range end.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnReplacedFiles }) {
 		r.a.PrintWarning("", w)
@@ -188,8 +192,9 @@ func (e *sweepOutcome) resultWarnings() sweeps.Warnings {
 }
 
 // firstWarningFix returns the remedy for the first of resultWarnings, which matters more than adding trials; empty for none.
+// A tie of objectives needs no remedy if swath's choice is right, and the check of the ranking may resolve it.
 func (e *sweepOutcome) firstWarningFix() string {
-	for _, w := range e.resultWarnings() {
+	for _, w := range e.resultWarnings().WithoutKind(sweeps.WarnTiedObjectives) {
 		if strings.Contains(w.Fix, "\n") {
 			return fmt.Sprintf("follow the hints of that warning, which `swath status %s` repeats", shell.Quote(e.Name))
 		} else if w.Fix != "" {

@@ -290,7 +290,7 @@ func errNoCheckpoint(name, sweep string, file *spec.Spec, t *sweeps.Trial, unsen
 	case len(unsent) > 0:
 		kind, hint = kindNotUploaded, unsent[0].Describe()
 	case wasDeleted && file.CheckpointRetention.Last > 0:
-		hint = fmt.Sprintf("it was deleted to make room, or by `swath clean`. `swath rerun %s` trains the trial again", trial)
+		hint = fmt.Sprintf("it was deleted to make room, by `swath clean`, or before the sweep kept all outputs. `swath rerun %s` trains the trial again", trial)
 	case wasDeleted:
 		hint = "it was deleted for a better trial's output, for the quota or by `swath clean`. " +
 			fmt.Sprintf("`swath rerun %s` trains the trial again, and `checkpoints: {keep_last: 1}` keeps all outputs", trial)

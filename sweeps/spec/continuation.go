@@ -35,6 +35,13 @@ func (d *decoder) decodeCheckpoints(n *yaml.Node, hasObjective bool) (k sweeps.R
 	return k, discard
 }
 
+// keepModelsOfGrid is for a sweep that leaves its objective to swath. The guess may be wrong, so a grid keeps all models, unless its file has a rule.
+func (s *Spec) keepModelsOfGrid() {
+	if s.Method == Grid && topLevelValues(s.source)["checkpoints"] == nil {
+		s.CheckpointRetention.Last = 1
+	}
+}
+
 // noReuseWithContinue says why a sweep cannot have both. A trial that continues another one needs its checkpoint, and a trial
 // that took over a result has no checkpoint.
 const noReuseWithContinue = "reuse and continue cannot be combined, because a continued trial needs a checkpoint, and reused results have none"

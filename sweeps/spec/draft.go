@@ -178,7 +178,7 @@ func (f Draft) writePaths(b *strings.Builder, isGrid bool) {
 	}
 	hasOutputs := o.UsesCheckpoints || (len(o.Entries) > 0 && !o.IsDisabled)
 	if hasOutputs && isGrid {
-		b.WriteString("checkpoints: {keep_last: 1}  # all trials keep their outputs; without this line, only the best ones do\n")
+		b.WriteString("checkpoints: {keep_last: 1}  # all trials keep their outputs; with 0, only the best ones do\n")
 	}
 }
 

@@ -75,12 +75,15 @@ func (s *Spec) NewSweepFeatures() []sweeps.Feature {
 	return list
 }
 
-// UseRulesOf selects the rules that a stored sweep has recorded as features.
+// UseRulesOf selects the rules that a stored sweep has recorded as features, and those that follow from its first file.
 func (s *Spec) UseRulesOf(sw *sweeps.Sweep) {
 	s.legacySearch = !slices.Contains(sw.Features, sweeps.FeatureSearch2)
 	s.legacyReading = !slices.Contains(sw.Features, sweeps.FeatureFinalValues)
 	s.legacyChoice = !slices.Contains(sw.Features, sweeps.FeatureChosenObjective)
 	s.legacyDevice = !slices.Contains(sw.Features, sweeps.FeatureOptionalGPU)
+	if HasEmptyMetricKey(sw.Source) || WasEditedFromOpenMetric(sw) {
+		s.keepModelsOfGrid()
+	}
 }
 
 // findRequiredFeatures returns the features that a decoded file needs. given returns the value of a key that has an effect.

@@ -167,3 +167,21 @@ print(f"epoch=1 val_loss={a.lr}")
 	}
 	p.swath("plan --vary lr=0..0.1 -- sh w.sh").Want(t, 0).WantStderr(t, "for a log scale, start lr above 0")
 }
+
+func TestATieOfObjectivesLeavesTheSeedCheckAndTheRivalsModel(t *testing.T) {
+	t.Parallel()
+	p := lineProject{t, t.TempDir()}
+	p.write("t.sh", `echo "$1" >"$SWATH_CHECKPOINT_DIR/model"; echo "epoch=1 val_acc=0.$1 val_auc=0.$((10 - $1))"`)
+	p.write("t.yaml", "method: grid\nmetric:\ncheckpoints: {keep_last: 0}\ncommand: [sh, t.sh, '${a}', '${seed}']\nparameters: {a: {values: [2, 5, 7]}, seed: {value: 1}}\n")
+	o := p.swath("run t.yaml --slots 1").Want(t, 0).WantStderr(t, "val_auc prefers trial 0")
+	beforeNext, next, _ := strings.Cut(o.Err, "\nnext:")
+	if !strings.HasSuffix(beforeNext, "and run it again") || !strings.Contains(next, "swath extend t --best") {
+		t.Errorf("want the warning's hint, and then the seed check as the next step:\n%s", o.Err)
+	}
+	p.write("t.yaml", strings.Replace(p.read("t.yaml"), "val_acc", "val_auc", 1))
+	p.swath("run t.yaml").Want(t, 0).WantStdout(t, "best trial: 0")
+	p.swath("checkpoints get t/best --out best").Want(t, 0)
+	if model := p.read("best/model"); model != "2\n" {
+		t.Errorf("the best model is %q, want that of a=2", model)
+	}
+}

@@ -1,0 +1,55 @@
+package files
+
+import (
+	"slices"
+
+	"swath/results/analysis"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// LikelyFiles returns a sweep's file once for each of the equally likely metrics among which swath chose, with that metric as the objective.
+// The choice comes first. It returns nil if there was no such tie, or if the user has since named none of those metrics.
+func (fs *Files) LikelyFiles(sw *sweeps.Sweep, file *spec.Spec) (list []*spec.Spec, err error) {
+	if !spec.WasEditedFromOpenMetric(sw) {
+		return nil, nil
+	}
+	// A trial with a lower index may have finished after the choice, and have printed other metrics.
+	trialsWithObjective := func(visit func(*sweeps.Trial) bool) error {
+		return fs.store.Trials(sw.ID, 0, func(t *sweeps.Trial) bool {
+			_, hasObjective := t.Metrics[file.Objective.Name]
+			return !hasObjective || visit(t)
+		})
+	}
+	choice, err := sweeps.ChooseObjective(trialsWithObjective, false)
+	if len(choice.Likely) < 2 || !slices.Contains(choice.Likely, file.Objective.Name) {
+		return nil, err
+	}
+	for _, name := range choice.Likely {
+		edited := *sw
+		edited.Source = spec.WithObjective(sw.Source, sweeps.Objective{Name: name, Goal: sweeps.InferGoal(name)})
+		if other, _, err := spec.ReadSweep(&edited); err == nil { // otherwise, the user cannot choose that metric either
+			list = append(list, other)
+		}
+	}
+	return list, nil
+}
+
+// rankByRivals returns a sweep's ranking by each metric that was as likely as the objective that swath chose.
+func (fs *Files) rankByRivals(sw *sweeps.Sweep, file *SweepFile, indices []int64) (rankings []analysis.Ranking, err error) {
+	likely, err := fs.LikelyFiles(sw, file.Spec)
+	if err != nil {
+		return nil, err
+	}
+	for _, other := range likely {
+		if other.Objective == file.Spec.Objective {
+			continue
+		}
+		ranking, err := fs.hooks.Rank(sw, other, indices...)
+		if err != nil {
+			return nil, err
+		}
+		rankings = append(rankings, ranking)
+	}
+	return rankings, nil
+}
