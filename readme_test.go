@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"swath/cli"
+	"swath/cli/home"
 	"swath/internal/testutil"
 )
 
@@ -114,17 +115,14 @@ func fenced(t *testing.T, file, text string) (blocks []block) {
 // TestMain runs the program instead of the tests if the test binary is named swath. Building the
 // program again would take longer than all commands of the manual.
 func TestMain(m *testing.M) {
+	home.DefaultAddress = "127.0.0.1:27435" // the user's own coordinator may listen at the usual one
 	if strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe") == "swath" {
 		main()
 	}
-	for _, v := range os.Environ() { // a user's settings must not decide
-		if name, _, _ := strings.Cut(v, "="); strings.HasPrefix(name, "SWATH_") {
-			if err := os.Unsetenv(name); err != nil {
-				panic(err)
-			}
-		}
+	if err := os.Unsetenv("SWATH_DATA"); err != nil { // the examples must not write to the user's datasets
+		panic(err)
 	}
-	os.Exit(m.Run())
+	testutil.Main(m)
 }
 
 // swathBinary links or copies the test binary to a temporary directory under the name swath.
@@ -298,7 +296,7 @@ func testManualCommands(t *testing.T, binary string, blocks []block) {
 	}
 }
 
-// libraryPythons are the interpreters for scripts that import a library. They are read before TestMain clears the environment.
+// libraryPythons are the interpreters for scripts that import a library.
 var libraryPythons = map[string]string{"hydra": os.Getenv("SWATH_HYDRA"), "wandb": os.Getenv("SWATH_WANDB")}
 
 // searchPath returns the PATH for a page's commands: swath, and a Python with the library that the page's script imports.
@@ -321,7 +319,7 @@ func runPage(t *testing.T, shell, binary string, blocks []block) {
 	if slices.ContainsFunc(blocks, func(b block) bool { return b.info == "python" }) && !anyOnPath("python", "python3") {
 		t.Skip("the page has a Python script, and Python was not found")
 	}
-	dir, home, path := t.TempDir(), t.TempDir(), searchPath(t, binary, blocks)
+	dir, swathHome, path := t.TempDir(), t.TempDir(), searchPath(t, binary, blocks)
 	if err := os.CopyFS(filepath.Join(dir, "examples"), os.DirFS("examples")); err != nil {
 		t.Fatal(err)
 	}
@@ -336,7 +334,7 @@ func runPage(t *testing.T, shell, binary string, blocks []block) {
 			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 			cmd := exec.CommandContext(ctx, shell, "-ec", line)
 			cmd.Dir = dir
-			cmd.Env = append(os.Environ(), "SWATH_HOME="+home, "SWATH_HTTP=off", "PATH="+path)
+			cmd.Env = append(os.Environ(), "SWATH_HOME="+swathHome, "SWATH_HTTP=off", "PATH="+path)
 			out, err := cmd.CombinedOutput()
 			cancel()
 			if err != nil {
@@ -351,7 +349,6 @@ func runPage(t *testing.T, shell, binary string, blocks []block) {
 	}
 }
 
-// chosenPython is read before TestMain clears the environment.
 var chosenPython = os.Getenv("SWATH_PYTHON")
 
 var missingPackage = regexp.MustCompile(`ModuleNotFoundError: No module named '(pandas|polars|optuna)'`)

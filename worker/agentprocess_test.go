@@ -42,7 +42,9 @@ func TestMain(m *testing.M) {
 	text := os.Getenv(asAgent)
 	if text == "" {
 		testutil.Parallel(6)
+		cleanup := testutil.Isolate()
 		code := m.Run()
+		cleanup()
 		if left := leaked(); code == 0 && left != "" {
 			fmt.Fprintln(os.Stderr, "goroutines that outlived their test:\n"+left)
 			code = 1

@@ -18,7 +18,7 @@ func TestMain(m *testing.M) {
 		answer()
 		return
 	}
-	os.Exit(m.Run())
+	testutil.Main(m)
 }
 
 // answer proposes the best told point again, or at first the lower ends. Its method middle starts in the middle.

@@ -177,7 +177,7 @@ func checkGPUs(set gpu.Set, err error) checkResult {
 		return failedResult("check the output of nvidia-smi or amd-smi", "%s", set.Note)
 	}
 	for file, tool := range driverFiles {
-		if _, err := os.Stat(file); err == nil && set.Vendor == "" {
+		if _, err := os.Stat(gpu.SystemPath(file)); err == nil && set.Vendor == "" {
 			return failedResult("install "+tool+", or add it to PATH", "a GPU driver is installed (%s), but no tool that lists its devices", file)
 		}
 	}

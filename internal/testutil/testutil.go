@@ -1,5 +1,5 @@
-// Package testutil has the helpers that tests of many packages need: waiting for a condition, and comparing with golden files.
-// Only tests and test/harness import it. It registers the flag -update.
+// Package testutil has the helpers that tests of many packages need: isolation from the machine, waiting for a condition, and
+// comparing with golden files. Only tests and test/harness import it. It registers the flag -update.
 package testutil
 
 import (

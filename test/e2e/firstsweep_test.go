@@ -74,7 +74,6 @@ func TestASnapshotShowsWhatIsAroundItsCode(t *testing.T) {
 	harness.RunInProcess(t, "run", file, "--home", t.TempDir()).Want(t, 0).WantStdout(t, "2 finished", "7 at step")
 }
 
-// hydraPython is read before the harness clears swath's variables.
 var hydraPython = os.Getenv("SWATH_HYDRA")
 
 func TestHydrasMultirun(t *testing.T) {

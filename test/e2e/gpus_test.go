@@ -238,7 +238,7 @@ func TestGPUsThatAreNotOfferedAreHidden(t *testing.T) {
 	}
 }
 
-var deviceTests = os.Getenv(devicetest.Required) // before the harness clears it
+var deviceTests = os.Getenv(devicetest.Required)
 
 // The step gpu runs this test.
 func TestALibrarySweepTrainsOnEmulatedGPUs(t *testing.T) {

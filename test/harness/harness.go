@@ -50,15 +50,7 @@ func Main(m *testing.M, address string, env ...string) {
 		fmt.Fprintln(os.Stderr, "the test binary was started as swath, without its environment")
 		os.Exit(1)
 	}
-	// A user's settings must not decide, and whatever a test forgets to say must not reach
-	// the user's own sweeps.
-	for _, v := range os.Environ() {
-		if name, _, _ := strings.Cut(v, "="); strings.HasPrefix(name, "SWATH_") {
-			if err := os.Unsetenv(name); err != nil {
-				panic(err)
-			}
-		}
-	}
+	defer testutil.Isolate()()
 	var err error
 	if scratchDir, err = os.MkdirTemp("", "swath-test-"); err == nil {
 		err = os.Chmod(scratchDir, 0o755) // some tests act as other users

@@ -16,6 +16,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"swath/internal/fileio"
 )
 
 // The compatibility guarantee: a home written by a released version opens intact in every later version. testdata/released has a directory
@@ -36,6 +38,7 @@ func EachRelease(t *testing.T, test func(t *testing.T, dir, home string)) {
 		t.Run(filepath.Base(dir), func(t *testing.T) {
 			t.Parallel()
 			to := t.TempDir()
+			t.Cleanup(func() { _ = fileio.RemoveTree(to) }) // a home has read-only directories; t.TempDir reports what remains
 			unpack(t, archive, to)
 			test(t, dir, filepath.Join(to, "home"))
 		})

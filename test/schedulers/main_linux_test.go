@@ -18,7 +18,7 @@ import (
 	"swath/test/harness"
 )
 
-// rayPython has the package ray[default]. It is read before harness.Main clears the environment.
+// rayPython has the package ray[default].
 var rayPython = os.Getenv("SWATH_RAY")
 
 func TestMain(m *testing.M) {
@@ -49,7 +49,7 @@ func isolated(t *testing.T) bool {
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) }) // a leftover is no failure
 	cmd := exec.Command("unshare", append(unshare, harness.TestBinary(t), "-test.run=^"+t.Name()+"$", "-test.timeout=12m")...)
-	cmd.Env = []string{marker + "=1", "SWATH_RAY=" + rayPython, "HOME=" + dir, "TMPDIR=" + dir, "PATH=" + os.Getenv("PATH")}
+	cmd.Env = []string{marker + "=1", testutil.EnvIsolated + "=1", "SWATH_RAY=" + rayPython, "HOME=" + dir, "TMPDIR=" + dir, "PATH=" + os.Getenv("PATH")}
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

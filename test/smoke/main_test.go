@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"swath/cli/home"
 	"swath/test/harness"
 )
 
@@ -13,6 +14,7 @@ const defaultAddress = "127.0.0.1:27420"
 
 // Dashboards get a free port, so that they do not take the default one from the user.
 func TestMain(m *testing.M) {
+	home.FixedUserName = "root" // the owner of the sweeps in the released homes
 	harness.Inputs = []string{"testdata", "../../testdata", "../../docs/findings", "../../docs/findings.md", "../../examples/python"}
 	harness.Main(m, defaultAddress, "SWATH_HTTP=127.0.0.1:0")
 }

@@ -65,7 +65,7 @@ func rerunOnLoopback(t *testing.T) bool {
 	// Slurm resolves addresses with AI_ADDRCONFIG, which fails if 127.0.0.1 is the only one.
 	const script = `ip link set lo up && ip address add 127.0.0.2/8 dev lo && exec "$@"`
 	cmd := exec.Command("unshare", "--net", "sh", "-c", script, "sh", harness.TestBinary(t), "-test.run=^"+t.Name()+"$", "-test.timeout=10m")
-	cmd.Env = append(os.Environ(), marker+"=1", "SWATH_FRAMEWORKS="+lightningPython, harness.AsProgram+"=")
+	cmd.Env = append(os.Environ(), marker+"=1", harness.AsProgram+"=")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}

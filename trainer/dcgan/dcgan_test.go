@@ -28,7 +28,7 @@ import (
 // the time. TestWeightsDoNotDependOnThreads has more.
 func TestMain(m *testing.M) {
 	kernel.SetThreads(1)
-	os.Exit(m.Run())
+	testutil.Main(m)
 }
 
 // small are the parameters of a model that trains in milliseconds.

@@ -26,7 +26,7 @@ import (
 // the time. TestWeightsDoNotDependOnThreads has more.
 func TestMain(m *testing.M) {
 	kernel.SetThreads(1)
-	os.Exit(m.Run())
+	testutil.Main(m)
 }
 
 // tiny is a model that trains in milliseconds.

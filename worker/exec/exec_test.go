@@ -29,7 +29,8 @@ const asTrainer = "EXEC_TEST_AS_TRAINER"
 
 func TestMain(m *testing.M) {
 	if os.Getenv(asTrainer) == "" {
-		os.Exit(m.Run())
+		testutil.Main(m)
+		return
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	s, err := protocol.FromEnv()

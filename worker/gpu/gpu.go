@@ -86,13 +86,19 @@ func parseMeasurement(text string) *float64 {
 }
 
 // wslTools is where WSL puts nvidia-smi. The directory is not in the PATH of root, services and SSH sessions.
-var wslTools = "/usr/lib/wsl/lib"
+const wslTools = "/usr/lib/wsl/lib"
+
+// envRoot is set by tests, so that they do not find the machine's GPUs.
+const envRoot = "SWATH_TEST_GPU_ROOT"
+
+// SystemPath returns where to look for a file that a GPU's driver installs at a fixed path.
+func SystemPath(path string) string { return os.Getenv(envRoot) + path }
 
 // runTool runs a tool and returns what it prints. It returns even if the tool never does.
 func runTool(ctx context.Context, tool string, args ...string) (string, error) {
 	path, err := exec.LookPath(tool)
 	if err != nil {
-		path, err = exec.LookPath(filepath.Join(wslTools, tool))
+		path, err = exec.LookPath(filepath.Join(SystemPath(wslTools), tool))
 	}
 	if err != nil {
 		return "", ErrNoTool

@@ -1,6 +1,9 @@
 package gpu
 
 import (
+	"errors"
+	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -42,8 +45,11 @@ func TestJetson(t *testing.T) {
 }
 
 func TestNvidiaSMIOutsideThePathOfWSL(t *testing.T) {
-	defer func(dir string) { wslTools = dir }(wslTools)
-	wslTools = standIn(t, "two")
+	t.Setenv(envRoot, t.TempDir())
+	dir := SystemPath(wslTools)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(dir), 0o755), os.Symlink(standIn(t, "two"), dir)); err != nil {
+		t.Fatal(err)
+	}
 	t.Setenv("PATH", t.TempDir())
 	if r, err := Read(t.Context()); err != nil || len(r.Devices) != 2 {
 		t.Errorf("%+v, %v", r, err)

@@ -1,0 +1,9 @@
+package progress
+
+import (
+	"testing"
+
+	"swath/internal/testutil"
+)
+
+func TestMain(m *testing.M) { testutil.Main(m) }

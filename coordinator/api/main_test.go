@@ -1,0 +1,9 @@
+package api
+
+import (
+	"testing"
+
+	"swath/internal/testutil"
+)
+
+func TestMain(m *testing.M) { testutil.Main(m) }

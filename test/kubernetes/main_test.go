@@ -1,0 +1,11 @@
+//go:build system && linux
+
+package kubernetes_test
+
+import (
+	"testing"
+
+	"swath/internal/testutil"
+)
+
+func TestMain(m *testing.M) { testutil.Main(m) }
