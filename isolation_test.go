@@ -9,9 +9,6 @@ import (
 	"testing"
 )
 
-// notYetIsolated lists the packages that still need a TestMain.
-var notYetIsolated = []string{"cli/console", "cli/projectbackup"}
-
 // mentions reports whether a node has one of the qualified names.
 func mentions(node ast.Node, names ...string) (found bool) {
 	ast.Inspect(node, func(n ast.Node) bool {
@@ -59,7 +56,7 @@ func TestPackagesThatReadTheMachineIsolateTheirTests(t *testing.T) {
 		isolated[s.pkg] = isolated[s.pkg] || slices.ContainsFunc(s.ast.Decls, isolatesTests)
 	}
 	for _, pkg := range slices.Sorted(maps.Keys(exposed)) {
-		if !isolated[pkg] && !slices.Contains(notYetIsolated, pkg) {
+		if !isolated[pkg] {
 			t.Errorf("the tests of %s can read the environment or run programs: add `func TestMain(m *testing.M) { testutil.Main(m) }`", pkg)
 		}
 	}

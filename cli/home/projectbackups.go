@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 
 	"swath/cli/projectbackup"
 	"swath/sweeps"
@@ -18,7 +19,7 @@ func (c *Client) Sweep(ctx context.Context, nameOrID string) (*sweeps.SweepStatu
 	if err == nil {
 		c.annotate(st)
 	} else if errors.Is(err, sweeps.ErrNotFound) {
-		c.PruneBackupsOfRemovedSweeps(ctx)
+		c.pruneRemovedSweeps(ctx, func(_ sweeps.SweepID, isPruned bool) bool { return !isPruned })
 	}
 	return st, err
 }
@@ -45,13 +46,26 @@ func (c *Client) SweepsWithDiskUsage(ctx context.Context) ([]*sweeps.SweepStatus
 	return list, err
 }
 
-// PruneBackupsOfRemovedSweeps frees the backups of the sweeps that another client has removed, and returns the directories that keep copies
-// of replaced files.
-func (c *Client) PruneBackupsOfRemovedSweeps(ctx context.Context) (dirs []string) {
+// PruneBackupsOfRemovedSweeps frees the backups of the sweeps that another client has removed, and returns notes about the copies that
+// remain. list has the coordinator's sweeps.
+func (c *Client) PruneBackupsOfRemovedSweeps(ctx context.Context, list []*sweeps.SweepStatus) sweeps.Warnings {
+	return c.pruneRemovedSweeps(ctx, func(id sweeps.SweepID, _ bool) bool {
+		return !slices.ContainsFunc(list, func(st *sweeps.SweepStatus) bool { return st.ID == id })
+	})
+}
+
+func (c *Client) pruneRemovedSweeps(ctx context.Context, mayBeRemoved func(id sweeps.SweepID, isPruned bool) bool) sweeps.Warnings {
 	if c.home == "" {
 		return nil
 	}
-	return projectbackup.Open(c.home).PruneRemovedSweeps(c.Addr, func() ([]*sweeps.SweepStatus, error) { return c.Sweeps(ctx) })
+	// Only the audit log proves a removal. A sweep that is missing may be at another coordinator.
+	return projectbackup.Open(c.home).PruneRemovedSweeps(func(id sweeps.SweepID, isPruned bool) bool {
+		if !mayBeRemoved(id, isPruned) {
+			return false
+		}
+		entries, err := c.AuditLog(ctx, string(id), 1)
+		return err == nil && len(entries) > 0 && entries[0].Command == "rm"
+	})
 }
 
 // RenewBackup renews the project's backup before a request that may continue a sweep. Call finish after the request.

@@ -16,6 +16,7 @@ import (
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/progress"
+	"swath/cli/projectbackup"
 	"swath/cli/server"
 	"swath/cli/sweepfile"
 	"swath/internal/retry"
@@ -231,7 +232,11 @@ func (a *Runner) runInProcess(ctx context.Context, j *Job) error {
 	stopCollecting := a.host.CollectHandovers(ctx, s, log)
 	shutDown := func() error {
 		stopCollecting()
-		return errors.Join(stopWorker(), s.Stop())
+		err := stopWorker()
+		if err == nil {
+			projectbackup.Open(a.Config.Home).RecordStop(target.ID)
+		}
+		return errors.Join(err, s.Stop())
 	}
 
 	// Begin or resume the sweep, and follow it. From here on, an error only skips the later steps.

@@ -67,10 +67,14 @@ func (f *fixture) renew(state sweeps.SweepState, end time.Time) {
 func (f *fixture) instant() time.Time {
 	at := time.Now()
 	probe := filepath.Join(f.TempDir(), "probe")
-	for !lastChange(probe).After(at.Add(time.Millisecond)) { // the file system's clock lags by a tick
+	for { // the file system's clock lags by a tick
 		f.check(os.WriteFile(probe, []byte("x"), 0o600))
+		info, err := os.Stat(probe)
+		f.check(err)
+		if info.ModTime().After(at.Add(time.Millisecond)) {
+			return at
+		}
 	}
-	return at
 }
 
 func (f *fixture) read(name string) string {

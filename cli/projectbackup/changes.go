@@ -37,7 +37,7 @@ func (s Store) Annotate(st *sweeps.SweepStatus, isInterrupted bool) {
 	isAboutToResume := st.Sweep.Ended.UnixMilli() == m.PrunedEnd && time.Since(m.RenewTime) < time.Minute // the status predates the request
 	hasEnded := st.State.Terminal() && !isAboutToResume
 	if hasEnded && !m.IsPruned {
-		m.pruneAtEnd(dir, st.Sweep.Ended)
+		m.pruneAtEnd(dir, st.Sweep)
 		_ = m.write(dir) // the next query tries again
 	}
 	for i, f := range m.Files {
@@ -72,8 +72,8 @@ func (s Store) Annotate(st *sweeps.SweepStatus, isInterrupted bool) {
 	st.AllWarnings = slices.DeleteFunc(slices.Clone(st.AllWarnings), func(w sweeps.Warning) bool {
 		return w.Kind == sweeps.WarnReplacedModel && m.hasCopiesOfModels(w.Problem, st.WorkDir, safe)
 	})
-	if len(changed) > 0 {
-		st.AllWarnings.Add(m.describeChanges(dir, changed))
+	if note, hasChanges := m.describeChanges(dir, changed); hasChanges {
+		st.AllWarnings.Add(note)
 	}
 }
 
@@ -96,25 +96,26 @@ func (m *manifest) isRestored(f file) bool {
 }
 
 // pruneAtEnd prunes a backup for the first time since its sweep has ended, which a client may learn days later.
-func (m *manifest) pruneAtEnd(dir string, end time.Time) {
-	m.PrunedEnd = end.UnixMilli()
+func (m *manifest) pruneAtEnd(dir string, sw *sweeps.Sweep) {
+	m.PrunedEnd = sw.Ended.UnixMilli()
+	m.RanInPlace = sw.State == sweeps.SweepFinished && sw.Code.Digest == "" // a sweep may lie idle for days before it is cancelled
 	m.prune(dir)
 	for i, f := range m.Files {
-		if !f.IsDropped && !f.IsReplaced {
-			changed := lastChange(filepath.Join(m.Root, f.Path))
-			m.Files[i].HasLateChange = changed.After(end) && changed.Before(time.Now()) // a file server's clock may be ahead
+		if !f.IsDropped && m.wasChangedAfter(f, sw.Ended) {
+			m.Files[i].HasLateChange = true
 		}
 	}
 }
 
-// lastChange returns when a file was last changed. If it is deleted, it returns the latest time at which that may have happened.
-func lastChange(path string) time.Time {
-	for ; path != filepath.Dir(path); path = filepath.Dir(path) {
-		if info, err := os.Stat(path); err == nil {
-			return time.Unix(0, chunk.ChangeTime(info))
-		}
+// wasChangedAfter reports whether a file's last change came after the end of a sweep. A deletion has no time, so it counts only if the trials
+// ran elsewhere.
+func (m *manifest) wasChangedAfter(f file, end time.Time) bool {
+	info, err := os.Stat(filepath.Join(m.Root, f.Path))
+	if err != nil {
+		return m.Project.RunsInSnapshot
 	}
-	return time.Time{}
+	changed := time.Unix(0, chunk.ChangeTime(info))
+	return changed.After(end) && changed.Before(time.Now()) // a file server's clock may be ahead
 }
 
 // prune drops the copies of intact files, and the directories that become empty.

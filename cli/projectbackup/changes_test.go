@@ -1,11 +1,9 @@
 package projectbackup
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -48,6 +46,7 @@ func TestAChangeAfterTheEndKeepsItsCopyButIsNotReported(t *testing.T) {
 	for _, name := range []string{"a.csv", "b.csv", "drafts/old.tex", "model.pt", "paper.tex"} {
 		f.write(name, "first", 5)
 	}
+	f.project.RunsInSnapshot = true
 	f.take("s1")
 	for _, name := range []string{"a.csv", "b.csv", "model.pt"} {
 		f.write(name, "trial", 0)
@@ -62,15 +61,77 @@ func TestAChangeAfterTheEndKeepsItsCopyButIsNotReported(t *testing.T) {
 	}
 	f.wantCopies("s1", "a.csv", "b.csv", "drafts/old.tex", "model.pt", "paper.tex")
 
-	// A worker has seen that a trial replaced the model. And what was reported stays so, even after an edit that adds no trials.
+	// A worker has seen that a trial replaced the model. And what was reported stays so, even after another change.
 	lost := sweeps.Warning{Kind: sweeps.WarnReplacedModel, Problem: "a model from before the sweep is lost: model.pt was replaced"}
 	f.write("a.csv", "later", 0)
-	f.renew(sweeps.SweepFinished, end)
-	f.EndRenewal("s1")
 	f.restoreAll(f.status(sweeps.SweepFinished, end, lost))
 	for name, want := range map[string]string{"a.csv": "first", "b.csv": "first", "model.pt": "first", "paper.tex": "later"} {
 		if text := f.read(name); text != want {
 			t.Errorf("after the restore, %s has %q, want %q", name, text, want)
+		}
+	}
+}
+
+func TestADeletionIsReportedIfTrialsRanInTheProject(t *testing.T) {
+	f := newFixture(t)
+	f.write("old.csv", "first", 5)
+	f.take("s1")
+	f.check(os.Remove(f.path("old.csv")))
+	end := f.instant()
+	f.write("table.csv", "later", 0)
+	if notes := f.status(sweeps.SweepFinished, end); len(notes) != 1 {
+		t.Errorf("got %v, want a note about the deleted file", notes)
+	}
+}
+
+func TestTheUsersOwnVersionIsRestoredOnce(t *testing.T) {
+	f := newFixture(t)
+	f.write("model.pt", "first", 5)
+	f.write("paper.tex", "first", 5)
+	f.take("s1")
+	f.write("model.pt", "trial", 0)
+	stop := f.instant()
+	f.write("model.pt", "by hand", 0)
+	f.write("paper.tex", "by hand", 0)
+	f.renew(sweeps.SweepPaused, stop)
+	f.write("model.pt", "another trial", 0)
+	end := f.instant()
+	f.restoreAll(f.status(sweeps.SweepFinished, end))
+	if model, paper := f.read("model.pt"), f.read("paper.tex"); model != "by hand" || paper != "by hand" {
+		t.Errorf("after the restore, the model has %q and the paper %q", model, paper)
+	}
+	if notes := f.status(sweeps.SweepFinished, end); len(notes) > 0 {
+		t.Errorf("the older versions are offered next: %v", notes)
+	}
+	f.wantCopies("s1", "model.pt", "paper.tex")
+
+	var released manifest // a released process reads only this file, and knows no slots
+	f.check(readGob(filepath.Join(f.backupDir("s1"), manifestName), &released))
+	if len(released.Files) != 2 {
+		t.Errorf("a released process sees the entries %v", released.Files)
+	}
+}
+
+func TestTheOutputOfAnInterruptedTrialIsNotTakenForTheUsers(t *testing.T) {
+	for _, wasKilled := range []bool{false, true} {
+		f := newFixture(t)
+		f.write("results.csv", "mine", 5)
+		f.take("s1")
+		start := f.instant()
+		f.write("results.csv", "interrupted trial", 0)
+		if !wasKilled {
+			f.RecordStop("s1")
+		}
+		f.check(f.Renew(t.Context(), &sweeps.Sweep{ID: "s1", State: sweeps.SweepRunning}, true, func(visit func(*sweeps.Trial) bool) error {
+			visit(&sweeps.Trial{State: sweeps.TrialRunning, Assigned: start, Started: start})
+			return nil
+		}))
+		f.write("results.csv", "next trial", 0)
+		notes := f.status(sweeps.SweepFinished, f.instant())
+		f.restoreAll(notes)
+		// After a kill, nobody knows who wrote the file, so it has a second copy.
+		if text := f.read("results.csv"); text != "mine" || strings.Contains(notes[0].Problem, "files-2") != wasKilled {
+			t.Errorf("killed: %v; the file has %q after the command of %v", wasKilled, text, notes)
 		}
 	}
 }
@@ -110,13 +171,14 @@ func TestAContinuedSweepCopiesWhatTheUserHasChanged(t *testing.T) {
 func TestLeftoversOfASearchAreNotCopiedAgain(t *testing.T) {
 	f := newFixture(t)
 	const predictions = "predictions.npy"
+	endState := sweeps.SweepFinished
 	run := func(id sweeps.SweepID, written ...string) {
 		f.take(id)
 		f.instant()
 		for _, name := range written {
 			f.write(name, "trial of "+string(id), 0)
 		}
-		f.statusOf(id, sweeps.SweepFinished, f.instant())
+		f.statusOf(id, endState, f.instant())
 	}
 	f.write(predictions, "mine", 5)
 	f.write("clf.pkl", "mine", 5)
@@ -139,7 +201,15 @@ func TestLeftoversOfASearchAreNotCopiedAgain(t *testing.T) {
 	run("s4", predictions)
 	f.wantCopies("s4", predictions)
 
-	for _, id := range []sweeps.SweepID{"s1", "s3", "s4", "final"} {
+	f.project.Command = []string{"python", "other.py"}
+	endState = sweeps.SweepCancelled // the user may have worked by hand before that
+	run("other", predictions)
+	f.wantCopies("other", predictions)
+	endState = sweeps.SweepFinished
+	run("next", predictions)
+	f.wantCopies("next", predictions)
+
+	for _, id := range []sweeps.SweepID{"s1", "s3", "s4", "final", "other", "next"} {
 		f.check(f.Remove(id))
 	}
 	run("s5", predictions)
@@ -150,23 +220,14 @@ func TestASweepThatAnotherClientRemovedKeepsOnlyReplacedFiles(t *testing.T) {
 	f := newFixture(t)
 	f.write("same.csv", "first", 5)
 	f.write("model.pt", "first", 5)
-	for id, address := range map[sweeps.SweepID]string{"removed": "server:7420", "running": "server:7420", "elsewhere": "other:7420", "submitting": ""} {
-		f.take(id)
-		f.RecordCoordinator(id, address)
-	}
+	f.take("removed")
+	f.take("running")
 	f.write("model.pt", "trial", 0)
 
-	f.PruneRemovedSweeps("server:7420", func() ([]*sweeps.SweepStatus, error) { return nil, errors.New("no answer") })
-	f.wantCopies("removed", "model.pt", "same.csv")
-
-	dirs := f.PruneRemovedSweeps("server:7420", func() ([]*sweeps.SweepStatus, error) {
-		return []*sweeps.SweepStatus{{Sweep: &sweeps.Sweep{ID: "running"}}}, nil
-	})
-	if !slices.Equal(dirs, []string{f.backupDir("removed")}) {
-		t.Errorf("copies are said to remain in %v", dirs)
+	notes := f.PruneRemovedSweeps(func(id sweeps.SweepID, _ bool) bool { return id == "removed" })
+	if len(notes) != 1 || !strings.Contains(notes[0].Problem, "(model.pt)") {
+		t.Errorf("got %v, want a note about the model", notes)
 	}
 	f.wantCopies("removed", "model.pt")
-	for _, id := range []sweeps.SweepID{"running", "elsewhere", "submitting"} {
-		f.wantCopies(id, "model.pt", "same.csv")
-	}
+	f.wantCopies("running", "model.pt", "same.csv")
 }

@@ -15,22 +15,35 @@ import (
 	"swath/sweeps"
 )
 
-// describeChanges returns the note about replaced files. Its commands restore the newest copy of each.
-func (m *manifest) describeChanges(dir string, changed []file) sweeps.Warning {
+// describeChanges returns the note about replaced files. Its commands restore the newest version of each that is known to be the user's.
+func (m *manifest) describeChanges(dir string, changed []file) (note sweeps.Warning, hasChanges bool) {
 	const maxListed = 6
 	var names, copyDirs []string
-	var size int64
-	versions := "the versions from before the sweep"
-	newest := map[string]file{}
+	preferred := map[string]file{}
 	for _, f := range changed {
-		if _, isListed := newest[f.Path]; !isListed {
+		other, isListed := preferred[f.Path]
+		if f.IsSuperseded {
+			continue
+		}
+		if !isListed {
 			names = append(names, f.Path)
 		}
-		newest[f.Path] = f
-		copyDirs = append(copyDirs, copyDir(dir, f.Slot))
-		size += f.Version.Size
-		if f.IsFromRenewal {
-			versions = "the earlier versions"
+		if !isListed || f.isPreferredTo(other) {
+			preferred[f.Path] = f
+		}
+	}
+	if names == nil {
+		return note, false
+	}
+	var size int64
+	versions := "the versions from before the sweep"
+	for _, f := range changed {
+		if _, isListed := preferred[f.Path]; isListed {
+			copyDirs = append(copyDirs, copyDir(dir, f.Slot))
+			size += f.Version.Size
+			if f.IsFromRenewal {
+				versions = "the earlier versions"
+			}
 		}
 	}
 	slices.Sort(copyDirs)
@@ -39,7 +52,7 @@ func (m *manifest) describeChanges(dir string, changed []file) sweeps.Warning {
 
 	var commands []string
 	for _, name := range names {
-		commands = append(commands, m.restoreCommand(dir, newest[name]))
+		commands = append(commands, m.restoreCommand(dir, preferred[name]))
 	}
 	fix := fmt.Sprintf("to restore a file, copy it back: `%s`", commands[0])
 	// A script needs no recursive copy, which fails below a link, and would also undo the changes that the note leaves out.
@@ -50,7 +63,14 @@ func (m *manifest) describeChanges(dir string, changed []file) sweeps.Warning {
 	return sweeps.Warning{
 		Kind: sweeps.WarnReplacedFiles, Trial: sweeps.WholeSweep,
 		Problem: strings.ToValidUTF8(problem, "?"), Fix: strings.ToValidUTF8(fix, "?"),
+	}, true
+}
+
+func (f file) isPreferredTo(other file) bool {
+	if f.MayBeFromTrial != other.MayBeFromTrial {
+		return other.MayBeFromTrial
 	}
+	return f.Version.ChangeTime > other.Version.ChangeTime
 }
 
 func (m *manifest) restoreCommand(dir string, f file) string {

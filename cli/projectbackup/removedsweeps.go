@@ -1,37 +1,30 @@
 package projectbackup
 
 import (
+	"fmt"
 	"slices"
 
 	"swath/sweeps"
 )
 
-// RecordCoordinator notes the address that has accepted a sweep. Only that coordinator can tell that the sweep was removed.
-func (s Store) RecordCoordinator(id sweeps.SweepID, address string) {
-	s.update(id, func(m *manifest) { m.Coordinator = address })
-}
-
-// PruneRemovedSweeps drops the copies of unchanged files for the sweeps that another client has removed from a coordinator. It returns the
-// directories in which copies remain.
-func (s Store) PruneRemovedSweeps(address string, listSweeps func() ([]*sweeps.SweepStatus, error)) (dirs []string) {
-	// The manifests are read first, so that the list has every sweep that is being submitted.
-	accepted := slices.DeleteFunc(s.manifests(), func(m manifest) bool { return address == "" || m.Coordinator != address })
-	if len(accepted) == 0 {
-		return nil
-	}
-	list, err := listSweeps()
-	if err != nil {
-		return nil
-	}
-	for _, m := range accepted {
-		if m.isElsewhere() || slices.ContainsFunc(list, func(st *sweeps.SweepStatus) bool { return st.ID == m.Sweep }) {
+// PruneRemovedSweeps drops the copies of unchanged files for the sweeps that another client has removed, and returns a note for each that keeps
+// other copies. isRemoved also learns whether the backup was pruned before.
+func (s Store) PruneRemovedSweeps(isRemoved func(id sweeps.SweepID, isPruned bool) bool) (notes sweeps.Warnings) {
+	for _, m := range s.manifests() {
+		dir := s.backupDir(m.Sweep)
+		hasCopy := func(f file) bool { return f.hasCopy(dir) }
+		if m.isElsewhere() || !slices.ContainsFunc(m.Files, hasCopy) || !isRemoved(m.Sweep, m.IsPruned) {
 			continue
 		}
-		dir := s.backupDir(m.Sweep)
-		s.update(m.Sweep, func(m *manifest) { m.prune(dir) })
-		if s.Size(m.Sweep) > 0 {
-			dirs = append(dirs, dir)
-		}
+		s.update(m.Sweep, func(m *manifest) {
+			m.prune(dir)
+			changed := slices.DeleteFunc(slices.Clone(m.Files), func(f file) bool { return !hasCopy(f) || f.HasLateChange })
+			if note, hasChanges := m.describeChanges(dir, changed); hasChanges {
+				note.Problem = fmt.Sprintf("a sweep of yours in %s was removed; %s", m.Root, note.Problem)
+				note.Fix += "\nif you need none of them, delete " + dir
+				notes = append(notes, note)
+			}
+		})
 	}
-	return dirs
+	return notes
 }

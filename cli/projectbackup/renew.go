@@ -20,9 +20,10 @@ func (s Store) Renew(ctx context.Context, sw *sweeps.Sweep, isInterrupted bool, 
 	if err != nil || !hasStopped(sw, isInterrupted) {
 		return nil // the sweep has no backup, or its trials are changing the files
 	}
-	stop := m.StartTime
+	stop, wasKilled := m.StartTime, false
 	err = listTrials(func(t *sweeps.Trial) bool {
-		stop = slices.MaxFunc([]time.Time{stop, t.Started, t.Ended}, time.Time.Compare)
+		stop = slices.MaxFunc([]time.Time{stop, m.StopTime, t.Started, t.Ended}, time.Time.Compare)
+		wasKilled = wasKilled || (t.State == sweeps.TrialRunning && t.Assigned.After(m.StopTime))
 		return true
 	})
 	if err != nil {
@@ -43,10 +44,7 @@ func (s Store) Renew(ctx context.Context, sw *sweeps.Sweep, isInterrupted bool, 
 		return err
 	}
 	if sw.State.Terminal() && !m.IsPruned && m.PrunedEnd != sw.Ended.UnixMilli() { // no query has seen this end yet
-		m.pruneAtEnd(dir, sw.Ended)
-	}
-	for i, f := range m.Files {
-		m.Files[i].IsReplaced = f.IsReplaced || (m.IsPruned && !f.IsDropped && !f.HasLateChange)
+		m.pruneAtEnd(dir, sw)
 	}
 	m.IsPruned, m.RenewTime = false, time.Now()
 	if err := m.write(dir); err != nil { // from now on, queries of other processes leave the new copies alone
@@ -56,15 +54,33 @@ func (s Store) Renew(ctx context.Context, sw *sweeps.Sweep, isInterrupted bool, 
 	if err != nil {
 		return err
 	}
+	others := s.manifests()
 	for _, f := range copies {
 		if err := placeFile(os.Rename, f.copyPath(c.dir), f.copyPath(dir)); err != nil {
 			return err
 		}
-		m.Files = slices.DeleteFunc(m.Files, func(old file) bool { return old.Path == f.Path && old.Slot == f.Slot })
-		m.Files = append(m.Files, f)
+		mayHaveWritten := func(other manifest) bool { return other.Root == m.Root && other.wasRunningDuring(f.Version) }
+		f.MayBeFromTrial = f.IsFromRenewal && (wasKilled || slices.ContainsFunc(others, mayHaveWritten))
+		m.add(f)
 	}
 	m.StartTime, m.RenewTime = start, time.Now()
 	return m.write(dir)
+}
+
+// add records a new copy, which replaces the entry of its slot.
+func (m *manifest) add(f file) {
+	m.Files = slices.DeleteFunc(m.Files, func(old file) bool { return old.Path == f.Path && old.Slot == f.Slot })
+	for i, old := range m.Files {
+		if old.Path == f.Path && f.IsFromRenewal && !f.MayBeFromTrial {
+			m.Files[i].IsSuperseded = true
+		}
+	}
+	m.Files = append(m.Files, f)
+}
+
+// RecordStop notes that a run has stopped the trials of a sweep. Their ends are recorded only when it resumes.
+func (s Store) RecordStop(id sweeps.SweepID) {
+	s.update(id, func(m *manifest) { m.StopTime = time.Now() })
 }
 
 // hasStopped reports whether no trial of a sweep is changing files.

@@ -21,6 +21,9 @@ type Project struct {
 	WorkDir string
 	Inputs  []string // the declared files and directories, absolute or relative to WorkDir
 	Outputs sweeps.Outputs
+	Command []string
+	// RunsInSnapshot says that all trials run in a copy of the project.
+	RunsInSnapshot bool
 	// IsFinalModel says that the sweep trains a final model, so that the files which it writes are results and not leftovers.
 	IsFinalModel bool
 }
@@ -86,7 +89,7 @@ func (p Project) findCandidates(root, home string) (list []candidate, gaps Gaps)
 		name, _ := filepath.Rel(root, path) // the search stays below the root
 		return candidate{newFile(name, info), p.priorityOf(path)}, true
 	}
-	search := code.Search{Roots: []string{p.WorkDir, root}, Since: time.Now(), Links: true, Skip: home, MaxOfKind: maxFiles}
+	search := code.Search{Roots: []string{p.WorkDir, root}, Since: time.Now(), Links: true, Skip: home, OutlastsDatasets: true}
 	missed := search.Run(func(l code.Listing) {
 		for _, e := range l.Files {
 			if c, isWanted := inspect(l.Dir, e); isWanted {

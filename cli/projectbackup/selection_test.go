@@ -48,11 +48,11 @@ func TestTheUsersHomeIsNotTheProject(t *testing.T) {
 
 func TestCredentialsAreNotCopied(t *testing.T) {
 	f := newFixture(t)
-	for _, name := range []string{"id_ed25519", "keys/server.pem", "hf_token.txt", "client_secret.json", "credentials.json", "kaggle.json", "prod.env"} {
+	for _, name := range []string{"id_ed25519", "keys/server.pem", "hf_token.txt", "client_secret.json", "credentials.json", "kaggle.json", "prod.env", "rootkey.csv"} {
 		f.write(name, "made-up text", 5)
 	}
 	f.write("cluster-login", "-----BEGIN OPENSSH PRIVATE KEY-----\nmade-up text", 5)
-	results := []string{"answer_key.csv", "cls_token.pt", "first_pass.csv", "secret_model.pkl", "secretion.csv", "tokenizer.json", "tokens.txt"}
+	results := []string{"answer_key.csv", "cls_token.pt", "first_pass.csv", "next_token.json", "password_strength.csv", "secret_model.pkl", "secretion.csv", "tokenizer.json", "tokens.txt"}
 	for _, name := range results {
 		f.write(name, "text", 5)
 	}
@@ -104,10 +104,20 @@ func TestADatasetDoesNotUseUpTheSearchForModels(t *testing.T) {
 	}
 }
 
+func TestASmallerDatasetHidesNoResultsOfItsType(t *testing.T) {
+	f := newFixture(t)
+	f.linkFiles(40, 60, func(dir, i int) string { return fmt.Sprintf("data/%d/%d.json", dir, i) })
+	f.write("experiments/paper/cv/fold1.json", "scores", 0)
+	f.take("s1")
+	if !slices.Contains(f.copies("s1"), "experiments/paper/cv/fold1.json") {
+		t.Error("the result has no copy")
+	}
+}
+
 func TestADirectoryThatWasMissedIsNamed(t *testing.T) {
 	testutil.E2E(t)
 	f := newFixture(t)
-	f.linkFiles(1, 19_500, func(_, i int) string { return fmt.Sprintf("scans/1.2.%d", i) }) // each has another extension
+	f.linkFiles(2, 19_500, func(dir, i int) string { return fmt.Sprintf("scans%d/1.2.%d%d", dir, i, dir) }) // each has another extension
 	f.write("work/runs/best.pt", "model", 5)
 	if gaps := f.takeWithGaps("s1"); !slices.Contains(gaps.Dirs, "work") && !slices.Contains(gaps.Dirs, ".") {
 		t.Errorf("the missed directories are %v", gaps.Dirs)

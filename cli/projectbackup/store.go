@@ -11,10 +11,12 @@ package projectbackup
 import (
 	"bytes"
 	"encoding/gob"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"swath/internal/chunk"
@@ -32,16 +34,16 @@ func Open(home string) Store { return Store{dir: filepath.Join(home, "originals"
 type manifest struct {
 	Sweep         sweeps.SweepID
 	Root, Machine string // where the project is
-	// Project is zero in the backups of releases up to 583e855c, and so are Coordinator and StartTime.
+	// Project and the two times are zero in the backups of releases up to 583e855c.
 	Project Project
-	// Coordinator is the address that has accepted the sweep from a client.
-	Coordinator string
-	// StartTime is when the backup was taken or last renewed.
-	StartTime    time.Time
-	Files        []file // in the order of their copies, and so of their priority
-	HasAllModels bool
+	// StartTime is when the backup was taken or last renewed. StopTime is when a run last stopped its trials in order.
+	StartTime, StopTime time.Time
+	Files               []file // those of the first copy are in the order of their priority
+	HasAllModels        bool
 	// IsPruned says that the sweep has ended, and that only changed files have a copy.
 	IsPruned bool
+	// RanInPlace says that the sweep has finished, and that all its trials ran in the project.
+	RanInPlace bool
 	// PrunedEnd is the end of the sweep for which the copies were dropped, in milliseconds. RenewTime is when they were last made again.
 	PrunedEnd int64
 	RenewTime time.Time
@@ -53,13 +55,13 @@ type file struct {
 	Version version
 	// Slot is above 0 if the backup already had a copy of this path.
 	Slot int
-	// IsFromRenewal says that the user wrote this version while the sweep was stopped.
-	IsFromRenewal bool
+	// IsFromRenewal says that this version was written while the sweep was stopped. MayBeFromTrial says that a trial may have done that.
+	IsFromRenewal, MayBeFromTrial bool
+	// IsSuperseded says that the user has written a later version while the sweep was stopped.
+	IsSuperseded bool
 	// IsRecent says that another write could follow within the resolution of the file system's clock, so that the version proves nothing.
 	IsRecent  bool
 	IsDropped bool // its copy
-	// IsReplaced says that the file was found replaced at an end of the sweep, which has continued since.
-	IsReplaced bool
 	// HasLateChange says that the file was last changed after the sweep's end. A trial may still have replaced it before.
 	HasLateChange bool
 	// RestoredVersion is set if the copy was dropped after the file had been written again with its earlier content.
@@ -98,20 +100,47 @@ func (f file) hasCopy(backupDir string) bool {
 	return !f.IsDropped && fileio.Exists(f.copyPath(backupDir))
 }
 
+// The entries of further slots have a file of their own. A released process would take them for the first copy of their path, and delete that.
+// Compatibility: needed for releases up to 583e855c.
+const manifestName, furtherSlotsName = "manifest", "manifest-2"
+
 func readManifest(backupDir string) (m manifest, err error) {
-	data, err := os.ReadFile(filepath.Join(backupDir, "manifest"))
-	if err == nil {
-		err = gob.NewDecoder(bytes.NewReader(data)).Decode(&m)
+	if err := readGob(filepath.Join(backupDir, manifestName), &m); err != nil {
+		return m, err
 	}
-	return m, err
+	var further []file
+	if err := readGob(filepath.Join(backupDir, furtherSlotsName), &further); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return m, err
+	}
+	m.Files = append(m.Files, further...)
+	return m, nil
 }
 
 func (m manifest) write(backupDir string) error {
-	var data bytes.Buffer
-	if err := gob.NewEncoder(&data).Encode(m); err != nil {
+	further := slices.DeleteFunc(slices.Clone(m.Files), func(f file) bool { return f.Slot == 0 })
+	if len(further) > 0 {
+		if err := writeGob(filepath.Join(backupDir, furtherSlotsName), further); err != nil {
+			return err
+		}
+	}
+	m.Files = slices.DeleteFunc(slices.Clone(m.Files), func(f file) bool { return f.Slot > 0 })
+	return writeGob(filepath.Join(backupDir, manifestName), m)
+}
+
+func readGob(path string, value any) error {
+	data, err := os.ReadFile(path)
+	if err != nil {
 		return err
 	}
-	return fileio.Replace(filepath.Join(backupDir, "manifest"), data.Bytes())
+	return gob.NewDecoder(bytes.NewReader(data)).Decode(value)
+}
+
+func writeGob(path string, value any) error {
+	var data bytes.Buffer
+	if err := gob.NewEncoder(&data).Encode(value); err != nil {
+		return err
+	}
+	return fileio.Replace(path, data.Bytes())
 }
 
 func (s Store) manifests() (list []manifest) {

@@ -43,7 +43,7 @@ func (s Store) create(ctx context.Context, m manifest, candidates []candidate, i
 	}
 	defer c.close()
 	if !m.Project.IsFinalModel {
-		candidates = s.withoutLeftovers(m.Root, candidates)
+		candidates = s.withoutLeftovers(m, candidates)
 	}
 	if m.Files, err = c.copyAll(ctx, &m, candidates); err != nil {
 		return nil, err
@@ -60,14 +60,15 @@ func (s Store) create(ctx context.Context, m manifest, candidates []candidate, i
 	return m.Files, nil
 }
 
-// withoutLeftovers omits the files that were last written during an earlier search, if an earlier sweep keeps the user's version of them.
-// Otherwise, every sweep would leave another copy of a file that each trial rewrites. It never omits a model.
-func (s Store) withoutLeftovers(root string, candidates []candidate) []candidate {
-	earlier := slices.DeleteFunc(s.manifests(), func(m manifest) bool { return m.Root != root || !m.IsPruned })
+// withoutLeftovers omits the files that were last written during an earlier search of the same command, if an earlier sweep keeps the user's
+// version of them. Otherwise, every sweep would leave another copy of a file that each trial rewrites. If the user wrote such a file, and not
+// the script, the new trials leave it alone too. It never omits a model.
+func (s Store) withoutLeftovers(m manifest, candidates []candidate) []candidate {
+	earlier := slices.DeleteFunc(s.manifests(), func(other manifest) bool { return other.Root != m.Root || !other.IsPruned })
 	isKept := map[string]bool{}
-	for _, m := range earlier {
-		for _, f := range m.Files {
-			if !f.HasLateChange && f.hasCopy(s.backupDir(m.Sweep)) {
+	for _, other := range earlier {
+		for _, f := range other.Files {
+			if !f.HasLateChange && f.hasCopy(s.backupDir(other.Sweep)) {
 				isKept[f.Path] = true
 			}
 		}
@@ -76,20 +77,23 @@ func (s Store) withoutLeftovers(root string, candidates []candidate) []candidate
 		if c.priority != otherFile || !isKept[c.Path] {
 			return false
 		}
-		isFromSearch := false
-		for _, m := range earlier {
-			if m.wasRunningAt(time.Unix(0, c.Version.ChangeTime)) {
-				if m.Project.IsFinalModel {
-					return false
-				}
-				isFromSearch = true
+		isLeftover := false
+		for _, other := range earlier {
+			if !other.wasRunningDuring(c.Version) {
+				continue
 			}
+			if other.Project.IsFinalModel {
+				return false
+			}
+			hasSameCommand := other.Project.WorkDir == m.Project.WorkDir && slices.Equal(other.Project.Command, m.Project.Command)
+			isLeftover = isLeftover || (other.RanInPlace && hasSameCommand)
 		}
-		return isFromSearch
+		return isLeftover
 	})
 }
 
-// wasRunningAt reports whether a time lies between the last start and the end of a sweep that has ended.
-func (m *manifest) wasRunningAt(at time.Time) bool {
-	return !m.StartTime.IsZero() && at.After(m.StartTime) && at.UnixMilli() <= m.PrunedEnd
+// wasRunningDuring reports whether a version was written between the last start and the end of a sweep that has ended.
+func (m *manifest) wasRunningDuring(v version) bool {
+	first, last := time.Unix(0, min(v.ModTime, v.ChangeTime)), time.Unix(0, max(v.ModTime, v.ChangeTime))
+	return !m.StartTime.IsZero() && first.After(m.StartTime) && last.UnixMilli() <= m.PrunedEnd
 }

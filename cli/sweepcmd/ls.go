@@ -102,9 +102,8 @@ func (a *commands) listSweeps(ctx context.Context, opt lsOptions) error {
 	if err != nil {
 		return err
 	}
-	for _, dir := range cl.PruneBackupsOfRemovedSweeps(ctx) {
-		a.Note("note: a sweep of yours was removed, and %s still has the earlier versions of files that were replaced since it began\n"+
-			"hint: copy back what you need, and delete that directory", dir)
+	for _, note := range cl.PruneBackupsOfRemovedSweeps(ctx, list) {
+		a.PrintWarning("", note)
 	}
 	a.query.NoteOmittedLocalSweeps(ctx, cl, opt.filter.matches)
 

@@ -69,6 +69,9 @@ func (a *commands) remove(ctx context.Context, names []string) error {
 		for _, w := range st.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnReplacedFiles }) {
 			a.Note("note: %s: %s, and are deleted with the sweep", st.Name, w.Problem)
 		}
+		if size := projectbackup.Open(a.Config.Home).Size(st.ID); size > 0 && st.State.Terminal() && !st.AllWarnings.Has(sweeps.WarnReplacedFiles) {
+			a.Note("note: %s keeps earlier versions of files that you have changed since (%s), which are deleted with the sweep", st.Name, console.ByteSize(size))
+		}
 	}
 	if !a.Yes {
 		if err := a.Confirm("remove "+strings.Join(what, ", ")+" permanently?", "nothing was removed"); err != nil {

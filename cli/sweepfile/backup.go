@@ -22,7 +22,7 @@ func (f *File) backUpProject(ctx context.Context, homeDir string, id sweeps.Swee
 	sweepFile, _ := filepath.Abs(f.Path)
 	gaps, err := projectbackup.Open(homeDir).Take(ctx, id, projectbackup.Project{
 		WorkDir: workDir, Outputs: f.Spec.Task().Outputs, Inputs: slices.Concat([]string{sweepFile}, f.Spec.Data, f.Spec.Settings),
-		IsFinalModel: results.IsFinalModel(f.Spec),
+		Command: f.Spec.Task().Command, RunsInSnapshot: f.Spec.CodeSnapshot, IsFinalModel: results.IsFinalModel(f.Spec),
 	}, isActive)
 	if err != nil {
 		warning = fmt.Sprintf("the project's files have no backup, so a trial may replace them permanently: %v", err)

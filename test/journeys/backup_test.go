@@ -92,6 +92,7 @@ func TestASweepOverwritesTheUsersFiles(t *testing.T) {
 	laptop.ok("rm ~/hold && swath status train").WantStdout(t, "replaced or deleted")
 	resumed := laptop.ok(line).WantStderr(t, "resuming")
 	laptop.wantCopiesOfReplacedFiles("~/.swath")
+	laptop.ok("! test -e ~/.swath/originals/*/files-2")
 	laptop.restoreClassifier(resumed.Err)
 
 	// After the files are restored, there is nothing to report.
@@ -177,7 +178,7 @@ func TestASubmittedSweepOverwritesTheUsersFiles(t *testing.T) {
 
 	// Someone else removes a sweep before its submitter has seen it end.
 	laptop.ok("swath submit sweep.yaml --name unseen" + otherHome + " && swath watch unseen && swath rm unseen --yes")
-	laptop.ok("swath ls"+otherHome).WantStderr(t, "a sweep of yours was removed")
+	laptop.ok("swath ls"+otherHome).WantStderr(t, "was removed", "clf.pkl")
 	laptop.wantCopiesOfReplacedFiles("~/other")
 	laptop.pressCtrlC(worker)
 	laptop.pressCtrlC(coordinator)

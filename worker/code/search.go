@@ -20,11 +20,11 @@ type Search struct {
 	Links bool      // follow links to directories
 	// OnlyNew says that the wanted files have new names, so that they are not in old members of collections. They may be W&B's.
 	OnlyNew bool
-	// MaxOfKind is the number of files of one kind after which the others count as a series too, in whichever directory; 0 for no limit.
-	// It keeps a dataset of many small directories from using up the search.
-	MaxOfKind     int
-	Skip          string           // a directory to leave out
-	BeforeListing func(dir string) // called before a directory is listed; may be nil
+	// OutlastsDatasets gives a search a second budget, in which the files of a kind that it has seen very often count as a series in
+	// every directory. So a dataset of many small directories does not hide the other files.
+	OutlastsDatasets bool
+	Skip             string           // a directory to leave out
+	BeforeListing    func(dir string) // called before a directory is listed; may be nil
 }
 
 // Listing is a directory that a search has reached.
@@ -39,6 +39,8 @@ type Listing struct {
 const (
 	// collectionThreshold is the size beyond which subdirectories are a collection, and files of one type are a series.
 	collectionThreshold = 100
+	// datasetThreshold is how many files of one kind in the whole search suggest a dataset.
+	datasetThreshold = 2000
 	// maxListed bounds the entries of one directory.
 	maxListed = 20_000
 	// maxCost bounds a search. An entry costs 1, and a look at it costs statCost, which is a round trip on a network file system.
@@ -75,6 +77,9 @@ type searcher struct {
 // Run visits the directories. It returns those that it could not search completely, the likeliest first.
 func (s Search) Run(visit func(Listing)) (missed []string) {
 	r := &searcher{Search: s, seen: map[string]bool{}, seriesOnlyMembers: map[string]int{}, visitedOfKind: map[fileKind]int{}, budget: maxCost}
+	if s.OutlastsDatasets {
+		r.budget += maxCost
+	}
 	for _, root := range s.Roots {
 		if info, err := os.Stat(root); err == nil && info.IsDir() {
 			r.queues[changedDirs] = []queuedDir{{path: root, modTime: info.ModTime(), isRoot: true}}
@@ -194,9 +199,10 @@ func (r *searcher) splitFileSeries(entries []fs.DirEntry) (others, series []fs.D
 			counts[kindOf(e)]++
 		}
 	}
+	isInSecondBudget := r.OutlastsDatasets && r.budget <= maxCost
 	for _, e := range entries {
 		kind := kindOf(e)
-		hasEnough := r.MaxOfKind > 0 && e.Type().IsRegular() && r.visitedOfKind[kind] >= r.MaxOfKind
+		hasEnough := isInSecondBudget && e.Type().IsRegular() && r.visitedOfKind[kind] >= datasetThreshold
 		switch {
 		case e.IsDir():
 			others = append(others, e)

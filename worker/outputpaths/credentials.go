@@ -8,9 +8,10 @@ import (
 	"swath/internal/lazyregexp"
 )
 
-// credentialName leaves out names that results also have, such as tokens.txt, loss_per_token.csv and answer_key.csv.
-var credentialName = lazyregexp.New(`(?i)(passw(or)?ds?|secrets?|credentials?|(api|access|private)[_-]?keys?|service[_-]?account)($|[._-])|` +
-	`token(\.(txt|json|ya?ml|pickle))?$|^id_(rsa|dsa|ecdsa|ed25519)|^(kaggle\.json|kubeconfig|_netrc)$|\.(pem|key|p12|pfx|ppk|jks|keytab|kdbx|ovpn|env)$`)
+// credentialName leaves out names that results also have, such as next_token.json, password_strength.csv and answer_key.csv.
+var credentialName = lazyregexp.New(`(?i)(passw(or)?ds?|secrets?|credentials?|(api|access|private|root)[_-]?keys?|service[_-]?account|` +
+	`(^|hf|huggingface|api|access|auth|github|wandb)[_-]?token)(\.\w+)?$|` +
+	`^(id_(rsa|dsa|ecdsa|ed25519)|client_secret|kaggle\.json|kubeconfig|_netrc)|\.(pem|key|p12|pfx|ppk|jks|keytab|kdbx|ovpn|env)$`)
 
 // LooksLikeCredentials reports whether a file is small, and either is named like a key or a password, or has a private key.
 func LooksLikeCredentials(path string) bool {

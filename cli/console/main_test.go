@@ -1,0 +1,9 @@
+package console
+
+import (
+	"testing"
+
+	"swath/internal/testutil"
+)
+
+func TestMain(m *testing.M) { testutil.Main(m) }
