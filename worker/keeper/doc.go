@@ -24,7 +24,7 @@
 //   - The keeper has a session of its own (setsid), so signals of a terminal do not reach
 //     it. SIGTERM and similar signals are left to a connected agent, which ends the
 //     trainers and then tells the keeper to end. Without an agent the keeper ends the
-//     trainers, as preempted.
+//     trainers, as preempted, and then itself, unless an agent connects meanwhile.
 //   - The keeper serves one agent at a time: it reads a connection to its end before it
 //     answers the next agent. So when an agent gets the list of attempts, each request of
 //     the agent before it has been carried out, or never will be.

@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"swath/internal/fileio"
 	"swath/internal/testutil"
 	"swath/sweeps"
 	"swath/worker/exec"
@@ -281,6 +282,48 @@ func TestSchedulerWarnsKeeperWithoutAgent(t *testing.T) {
 	if got, err := os.ReadFile(filepath.Join(dir, "signals")); string(got) != "TERM\n" {
 		t.Errorf("the script received %q, want one SIGTERM (error %v)", got, err)
 	}
+}
+
+// A service manager signals the keeper of a dead agent, and starts the next agent while a script still saves its checkpoint.
+func TestAgentThatFollowsASignalLearnsAllOutcomes(t *testing.T) {
+	place, dir := t.TempDir(), t.TempDir()
+	first := spawn(t, place)
+	cmd := shell(t, "cd '"+dir+"'; trap ': > stopped' TERM; : > started; until [ -e saved ]; do sleep 0.02; done; exit 143")
+	cmd.Grace = time.Hour
+	p, err := first.Start("saving", record, cmd)
+	if err == nil {
+		err = p.AwaitStart()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	awaitFile := func(path string) {
+		t.Helper()
+		testutil.WaitUntil(t, path, func() bool { return fileio.Exists(path) })
+	}
+	awaitFile(filepath.Join(dir, "started"))
+	first.Disconnect()
+	awaitFile(filepath.Join(p.dir, record.File))
+	if err := syscall.Kill(keeperPid(t, p.Pid()), syscall.SIGTERM); err != nil {
+		t.Fatal(err)
+	}
+	awaitFile(filepath.Join(dir, "stopped"))
+
+	next, attempts := connect(t, place)
+	if err := os.WriteFile(filepath.Join(dir, "saved"), nil, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	saving := attempts["saving"]
+	if o, _ := saving.Process().Wait(); o.Class != sweeps.ClassPreempted {
+		t.Errorf("the stopped attempt has the outcome %+v, want preempted", o)
+	}
+	if o, _ := begin(t, next, "new", "true").Wait(); !o.OK() {
+		t.Errorf("the new attempt has the outcome %+v, want success", o)
+	}
+	if err := next.Quit(); err != nil {
+		t.Error(err)
+	}
+	<-first.keeperReaped
 }
 
 // keeperPid is the trainer's parent.
