@@ -5,7 +5,8 @@
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 to=$here/$2
-work=/tmp/swath-home # a path that says nothing of the machine
+# The path says nothing of the machine. Each release has its own, because tests of a home run trials there while it exists.
+work=/tmp/swath-home-$2
 rm -rf "$work"
 mkdir "$work" "$work/one" "$work/shared" "$work/project" "$work/settings" "$work/seeds" "$work/line" "$work/varied" "$work/ranged" "$work/guessed"
 mkdir -p "$work/overwriting/results"
