@@ -234,7 +234,7 @@ func (a *Runner) runInProcess(ctx context.Context, j *Job) error {
 		stopCollecting()
 		err := stopWorker()
 		if err == nil {
-			projectbackup.Open(a.Config.Home).RecordStop(target.ID)
+			projectbackup.Open(a.Config.Home).RecordStop(target.ID, began)
 		}
 		return errors.Join(err, s.Stop())
 	}

@@ -58,7 +58,7 @@ func (f *fixture) takeWithGaps(id sweeps.SweepID) Gaps {
 func (f *fixture) renew(state sweeps.SweepState, end time.Time) {
 	sw := &sweeps.Sweep{ID: "s1", State: state, Ended: end}
 	f.check(f.Renew(f.Context(), sw, false, func(visit func(*sweeps.Trial) bool) error {
-		visit(&sweeps.Trial{Ended: end})
+		visit(&sweeps.Trial{Assigned: end, Ended: end})
 		return nil
 	}))
 }

@@ -107,12 +107,17 @@ func (m *manifest) pruneAtEnd(dir string, sw *sweeps.Sweep) {
 	}
 }
 
-// wasChangedAfter reports whether a file's last change came after the end of a sweep. A deletion has no time, so it counts only if the trials
-// ran elsewhere.
+// wasChangedAfter reports whether a file's last change came after the end of a sweep. Of a deletion, its directory tells only the latest
+// possible time, which counts only if the trials ran elsewhere.
 func (m *manifest) wasChangedAfter(f file, end time.Time) bool {
-	info, err := os.Stat(filepath.Join(m.Root, f.Path))
+	path := filepath.Join(m.Root, f.Path)
+	info, err := os.Stat(path)
+	for err != nil && m.Project.RunsInSnapshot && path != m.Root {
+		path = filepath.Dir(path)
+		info, err = os.Stat(path)
+	}
 	if err != nil {
-		return m.Project.RunsInSnapshot
+		return false
 	}
 	changed := time.Unix(0, chunk.ChangeTime(info))
 	return changed.After(end) && changed.Before(time.Now()) // a file server's clock may be ahead
@@ -120,12 +125,15 @@ func (m *manifest) wasChangedAfter(f file, end time.Time) bool {
 
 // prune drops the copies of intact files, and the directories that become empty.
 func (m *manifest) prune(dir string) {
+	isKept := map[string]bool{}
 	for i, f := range m.Files {
 		if f.IsDropped {
 			continue
 		}
 		current, isIntact := m.compare(dir, f)
-		if !isIntact {
+		wouldBeRestoredOver := f.MayBeFromTrial && isKept[f.Path] // it may be the user's after all
+		if !isIntact || wouldBeRestoredOver {
+			isKept[f.Path] = true
 			continue
 		}
 		m.Files[i].IsDropped = true

@@ -120,7 +120,7 @@ func TestTheOutputOfAnInterruptedTrialIsNotTakenForTheUsers(t *testing.T) {
 		start := f.instant()
 		f.write("results.csv", "interrupted trial", 0)
 		if !wasKilled {
-			f.RecordStop("s1")
+			f.RecordStop("s1", time.Time{})
 		}
 		f.check(f.Renew(t.Context(), &sweeps.Sweep{ID: "s1", State: sweeps.SweepRunning}, true, func(visit func(*sweeps.Trial) bool) error {
 			visit(&sweeps.Trial{State: sweeps.TrialRunning, Assigned: start, Started: start})
@@ -133,6 +133,61 @@ func TestTheOutputOfAnInterruptedTrialIsNotTakenForTheUsers(t *testing.T) {
 		if text := f.read("results.csv"); text != "mine" || strings.Contains(notes[0].Problem, "files-2") != wasKilled {
 			t.Errorf("killed: %v; the file has %q after the command of %v", wasKilled, text, notes)
 		}
+	}
+}
+
+// Between two runs of a sweep, something changes the table. Afterward, the command restores the user's newest version, and loses none.
+func TestTheRestoredVersionIsTheUsers(t *testing.T) {
+	byHand := func(f *fixture) { f.write("table.csv", "by hand", 0) }
+	for name, c := range map[string]struct {
+		meanwhile func(*fixture)
+		want      string
+	}{
+		"a run without trials": {func(f *fixture) { byHand(f); f.RecordStop("s1", f.instant()) }, "by hand"},
+		"chmod":                {func(f *fixture) { f.check(os.Chmod(f.path("table.csv"), 0o664)) }, "first"},
+		"an interrupted sweep": {func(f *fixture) {
+			f.take("s2")
+			f.instant()
+			f.write("table.csv", "trial of s2", 0)
+			f.RecordStop("s2", time.Time{})
+		}, "first"},
+	} {
+		f := newFixture(t)
+		f.write("table.csv", "first", 5)
+		f.take("s1")
+		assigned := f.instant()
+		f.write("table.csv", "trial", 0)
+		f.RecordStop("s1", time.Time{})
+		f.instant()
+		c.meanwhile(f)
+		cancelled := f.instant()
+		f.check(f.Renew(t.Context(), &sweeps.Sweep{ID: "s1", State: sweeps.SweepPaused}, false, func(visit func(*sweeps.Trial) bool) error {
+			visit(&sweeps.Trial{State: sweeps.TrialCancelled, Assigned: assigned, Ended: cancelled})
+			return nil
+		}))
+		f.write("table.csv", "next trial", 0)
+		f.restoreAll(f.status(sweeps.SweepFinished, f.instant()))
+		if text := f.read("table.csv"); text != c.want {
+			t.Errorf("after %s, the command restores %q, want %q", name, text, c.want)
+		}
+	}
+}
+
+func TestAnEditAfterAKillSurvivesTheRestore(t *testing.T) {
+	f := newFixture(t)
+	f.write("notes.txt", "first", 5)
+	f.take("s1")
+	start := f.instant()
+	f.write("notes.txt", "by hand", 0)
+	f.check(f.Renew(t.Context(), &sweeps.Sweep{ID: "s1", State: sweeps.SweepRunning}, true, func(visit func(*sweeps.Trial) bool) error {
+		visit(&sweeps.Trial{State: sweeps.TrialRunning, Assigned: start})
+		return nil
+	}))
+	end := f.instant()
+	f.restoreAll(f.status(sweeps.SweepFinished, end))
+	f.restoreAll(f.status(sweeps.SweepFinished, end))
+	if text := f.read("notes.txt"); text != "by hand" {
+		t.Errorf("the second command restores %q", text)
 	}
 }
 

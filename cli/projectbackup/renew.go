@@ -20,10 +20,12 @@ func (s Store) Renew(ctx context.Context, sw *sweeps.Sweep, isInterrupted bool, 
 	if err != nil || !hasStopped(sw, isInterrupted) {
 		return nil // the sweep has no backup, or its trials are changing the files
 	}
-	stop, wasKilled := m.StartTime, false
+	stop, wasKilled := slices.MaxFunc([]time.Time{m.StartTime, m.StopTime}, time.Time.Compare), false
 	err = listTrials(func(t *sweeps.Trial) bool {
-		stop = slices.MaxFunc([]time.Time{stop, m.StopTime, t.Started, t.Ended}, time.Time.Compare)
-		wasKilled = wasKilled || (t.State == sweeps.TrialRunning && t.Assigned.After(m.StopTime))
+		if t.Assigned.After(m.StopTime) { // the end of an earlier attempt may have been recorded much later
+			stop = slices.MaxFunc([]time.Time{stop, t.Started, t.Ended}, time.Time.Compare)
+			wasKilled = wasKilled || t.State == sweeps.TrialRunning
+		}
 		return true
 	})
 	if err != nil {
@@ -59,8 +61,11 @@ func (s Store) Renew(ctx context.Context, sw *sweeps.Sweep, isInterrupted bool, 
 		if err := placeFile(os.Rename, f.copyPath(c.dir), f.copyPath(dir)); err != nil {
 			return err
 		}
-		mayHaveWritten := func(other manifest) bool { return other.Root == m.Root && other.wasRunningDuring(f.Version) }
-		f.MayBeFromTrial = f.IsFromRenewal && (wasKilled || slices.ContainsFunc(others, mayHaveWritten))
+		mayHaveWritten := func(other manifest) bool {
+			return other.Sweep != m.Sweep && other.Root == m.Root && other.wasRunningDuring(f.Version)
+		}
+		hasOldContent := f.Version.ModTime <= stop.UnixNano() // as after chmod
+		f.MayBeFromTrial = f.IsFromRenewal && (wasKilled || hasOldContent || slices.ContainsFunc(others, mayHaveWritten))
 		m.add(f)
 	}
 	m.StartTime, m.RenewTime = start, time.Now()
@@ -78,9 +83,14 @@ func (m *manifest) add(f file) {
 	m.Files = append(m.Files, f)
 }
 
-// RecordStop notes that a run has stopped the trials of a sweep. Their ends are recorded only when it resumes.
-func (s Store) RecordStop(id sweeps.SweepID) {
-	s.update(id, func(m *manifest) { m.StopTime = time.Now() })
+// RecordStop notes that a run has stopped the trials of a sweep, whose ends are recorded only when it resumes. If the run has neither taken nor
+// renewed the backup since it began, it had no trials.
+func (s Store) RecordStop(id sweeps.SweepID, began time.Time) {
+	s.update(id, func(m *manifest) {
+		if m.StartTime.After(began) {
+			m.StopTime = time.Now()
+		}
+	})
 }
 
 // hasStopped reports whether no trial of a sweep is changing files.

@@ -48,7 +48,10 @@ func TestTheUsersHomeIsNotTheProject(t *testing.T) {
 
 func TestCredentialsAreNotCopied(t *testing.T) {
 	f := newFixture(t)
-	for _, name := range []string{"id_ed25519", "keys/server.pem", "hf_token.txt", "client_secret.json", "credentials.json", "kaggle.json", "prod.env", "rootkey.csv"} {
+	for _, name := range []string{
+		"id_ed25519", "keys/server.pem", "hf_token.txt", "client_secret.json", "credentials.json", "kaggle.json",
+		"prod.env", "rootkey.csv", "secret_key.txt", "openai_token.txt", "api_key_openai.txt", "secrets.prod.yaml",
+	} {
 		f.write(name, "made-up text", 5)
 	}
 	f.write("cluster-login", "-----BEGIN OPENSSH PRIVATE KEY-----\nmade-up text", 5)

@@ -92,8 +92,14 @@ func (s Store) withoutLeftovers(m manifest, candidates []candidate) []candidate 
 	})
 }
 
-// wasRunningDuring reports whether a version was written between the last start and the end of a sweep that has ended.
+// wasRunningDuring reports whether a version was written since the last start of a sweep, and before it was known to have stopped.
 func (m *manifest) wasRunningDuring(v version) bool {
+	end := time.Now()
+	if m.IsPruned {
+		end = time.UnixMilli(m.PrunedEnd + 1)
+	} else if m.StopTime.After(m.StartTime) {
+		end = m.StopTime
+	}
 	first, last := time.Unix(0, min(v.ModTime, v.ChangeTime)), time.Unix(0, max(v.ModTime, v.ChangeTime))
-	return !m.StartTime.IsZero() && first.After(m.StartTime) && last.UnixMilli() <= m.PrunedEnd
+	return !m.StartTime.IsZero() && first.After(m.StartTime) && last.Before(end)
 }
