@@ -41,7 +41,7 @@ type userFiles struct {
 }
 
 // createUserFiles writes the files, and a queue of changes for the script. The queue is short enough to be empty before the sweep first
-// ends, after which only `rerun` would renew the backup.
+// ends, after which only the submitter's commands would renew the backup.
 func (r *run) createUserFiles(seed uint64) {
 	rng := rand.New(rand.NewPCG(seed, 3)) // a separate stream leaves the seed's faults unchanged
 	names := slices.Clone(userFileNames)
@@ -127,7 +127,7 @@ func (r *run) checkUserFiles() {
 	}
 }
 
-// checkReplacedFiles checks that the ended sweep keeps and names exactly the replaced files.
+// checkReplacedFiles checks that the ended sweep keeps exactly the replaced files, and names those that trials have replaced.
 func (r *run) checkReplacedFiles() {
 	replaced := r.replacedFiles()
 	status := strings.Join(strings.Fields(r.query("status s")), " ")
@@ -138,6 +138,9 @@ func (r *run) checkReplacedFiles() {
 	_, note, _ := strings.Cut(status, "replaced or deleted")
 	listed, _, _ := strings.Cut(note, "the versions from before the sweep")
 	for name := range r.userFiles.protected {
+		if name == r.userFiles.rewritten { // the note omits it if the user edited it while the sweep was stopped, or after its end
+			continue
+		}
 		if want := slices.Contains(replaced, name); strings.Contains(listed, strings.ToValidUTF8(name, "?")) != want {
 			r.t.Errorf("the status names %q as replaced: %t, want %t\n%s", name, !want, want, status)
 		}
