@@ -66,6 +66,7 @@ func (s *State) failPending(now time.Time, sw *sweep, t *sweeps.Trial, why strin
 		t.Ended = now
 	}
 	t.Silent = false
+	sw.forgetCrash(t.Index)
 	s.setTrialState(sw, t, sweeps.TrialFailed)
 	s.continueChain(now, sw, t)
 	s.invalidateProposal(sw)

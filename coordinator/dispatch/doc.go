@@ -48,7 +48,8 @@
 // reports which devices other users have left free ([GPUOffer]), and returns a trial whose device was taken after the assignment.
 //
 // If the requests of a sweep's trials differ, they start in order (requests.go), and those that fit no worker are set aside (deferredtrials.go).
-// A worker or a GPU is blamed only if trials that failed there have finished elsewhere (experiment.go).
+// A worker or a GPU is blamed only if trials that failed there have finished elsewhere (experiment.go). Before a sweep is paused for repeated
+// failures (repeatedfailures.go) or ends, it retries crashed trials, because their cause may have passed (outage.go, secondchance.go).
 //
 // A multi-node trial has one attempt, which is assigned to all of its workers in one commit (multinode.go). Start gives each
 // worker its rank and the rendezvous address. The worker of rank 0 reports the trial; the others report only their output and
@@ -93,4 +94,5 @@
 //	I16 No trial waits, or begins, after its sweep has found enough.
 //	I17 An attempt on several machines is on all of them, each on another worker, until it has
 //	    ended on the last. The programs of two attempts never meet on one port.
+//	I18 A trial counts as the retry of a crash only until it has ended.
 package dispatch

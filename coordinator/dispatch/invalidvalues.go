@@ -1,14 +1,15 @@
 package dispatch
 
 import (
+	"slices"
 	"time"
 
 	"swath/sweeps"
 )
 
 // A grid runs all trials with one value of a parameter in a row, so a value that the script rejects looks like a broken script. The
-// automatic pauses for failures therefore wait while one parameter explains them. If the script is broken, the first values of every
-// parameter explain its failures too, so the wait has limits. It also ends at maxRepeatedFailures.
+// pause for repeated failures is therefore postponed while one parameter explains them. If the script is broken, the first values of every
+// parameter explain its failures too, so that has limits. It also ends at maxRepeatedFailures.
 const (
 	maxInvalidValues     = 2
 	maxInvalidValuesTime = 30 * time.Minute // the total run time of the failed trials
@@ -33,6 +34,20 @@ func (sw *sweep) recordValidValues(t *sweeps.Trial) {
 	for name := range sw.policy.GridSizes {
 		sw.validValues[paramValueOf(t, name)] = true
 	}
+}
+
+// parameterExplains reports whether a parameter may be the cause of failures. It is if they share a value that the last good trial does not
+// have. The script is then known to work, so unlike [sweep.mayHaveInvalidValues], this has no limits and holds for every method.
+func (sw *sweep) parameterExplains(failed []*sweeps.Trial) bool {
+	good := sw.failures.lastGoodParams
+	for name, v := range failed[0].Params {
+		value := sweeps.FormatValue(v)
+		hasOtherValue := func(t *sweeps.Trial) bool { return sweeps.FormatValue(t.Params[name]) != value }
+		if good != nil && sweeps.FormatValue(good[name]) != value && !slices.ContainsFunc(failed, hasOtherValue) {
+			return true
+		}
+	}
+	return sw.mayHaveInvalidValues(failed)
 }
 
 // mayHaveInvalidValues reports whether a grid should continue despite these failed trials, because one parameter explains them.

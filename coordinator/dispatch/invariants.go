@@ -202,6 +202,11 @@ func (s *State) checkSweep(id sweeps.SweepID, sw *sweep, held map[sweeps.TrialKe
 	if occupied != sw.occupiedSlots || len(sw.byTrial) > len(sw.running) {
 		bad("I10: the trials of sweep %s occupy %d slots, counted were %d, with %d requests of their own", id, occupied, sw.occupiedSlots, len(sw.byTrial))
 	}
+	for _, i := range slices.Concat(sw.RetriedCrashes, sw.Recovery.Probes) {
+		if !sw.hasActiveTrial(i) {
+			bad("I18: trial %d of sweep %s has ended, but still counts as retried", i, id)
+		}
+	}
 	if sw.TargetReached && sw.waiting.len() > 0 {
 		bad("I16: sweep %s has found enough, and %d trials wait", id, sw.waiting.len())
 	}

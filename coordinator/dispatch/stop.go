@@ -32,10 +32,8 @@ func (s *State) onStopTrials(now time.Time, e StopTrials) error {
 			s.sendUserStop(t)
 		}
 		if t := sw.waiting.find(i); t != nil {
-			sw.waiting.remove(t)
-			sw.waiting.forgetMemoryNeeds(t)
-			t.Ended = now
-			s.setTrialState(sw, t, sweeps.TrialCancelled)
+			s.cancelPendingTrial(now, sw, t)
+			sw.forgetCrash(i) // the user wants no retry
 			s.continueChain(now, sw, t)
 			s.invalidateProposal(sw) // the search may have waited for the trial
 		}

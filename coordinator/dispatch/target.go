@@ -67,8 +67,7 @@ func (s *State) closeSweep(now time.Time, sw *sweep, why string) {
 	sw.TargetReached, sw.Reason = true, why
 	s.markDirty(sw)
 	for _, t := range sw.waiting.all() {
-		s.setTrialState(sw, t, sweeps.TrialCancelled)
-		t.Ended = now
+		s.cancelPendingTrial(now, sw, t)
 	}
 	sw.waiting = pendingTrials{}
 	for _, i := range sortedIndices(sw.running) {
