@@ -21,6 +21,8 @@ type Sweep struct {
 	Running   int64             `json:"running"`
 	Excluded  int64             `json:"excluded"`
 	Reason    string            `json:"reason,omitempty"` // why it is paused, or was cancelled
+	// Outage is omitted unless the sweep waits after repeated crashes.
+	Outage sweeps.Outage `json:"outage,omitzero"`
 	// Interrupted says that the sweep has not ended, and that no process works on its home. For `status`.
 	Interrupted bool `json:"interrupted,omitempty"`
 
@@ -69,7 +71,7 @@ func FromSweep(s *sweeps.SweepStatus) Sweep {
 	j := Sweep{
 		Name: s.Name, ID: s.ID, State: s.State, Total: s.Total,
 		Finished: s.Counts.Finished, Failed: s.Counts.Failed, Cancelled: s.Counts.Cancelled,
-		Reused: s.ReusedTrials, Running: s.Begun, Excluded: s.ExcludedTrials, Reason: s.Reason, By: s.By, Created: s.Created,
+		Reused: s.ReusedTrials, Running: s.Begun, Excluded: s.ExcludedTrials, Reason: s.Reason, Outage: s.Outage, By: s.By, Created: s.Created,
 	}
 	if !s.Ended.IsZero() {
 		j.Ended = &s.Ended
