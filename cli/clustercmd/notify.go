@@ -21,8 +21,8 @@ func (a *commands) notifyCommand() *cobra.Command {
 		Use:   "notify [CHANNEL]",
 		Short: "List notification channels, or send a test notification",
 		Long: `Send a test notification through a channel that is configured on this machine, or list the channels. A
-sweep whose file has notify: CHANNEL sends a notification when it ends, when it is paused, and when its
-first trial fails.`,
+sweep whose file has notify: CHANNEL sends a notification when it ends, when it is paused, when it
+waits after crashes, and when its first trial fails.`,
 		Example: `  swath notify
   swath notify lab-chat
   swath notify phone --channel phone=https://ntfy.sh/my-secret-topic`,

@@ -301,7 +301,7 @@ func (a *Runner) followToEnd(ctx context.Context, cl *home.Client, j *Job) error
 	isLongLived := a.Config.IsLongLivedCoordinator(cl)
 	err := a.progress.Follow(ctx, cl, string(j.target.ID), j.File, progress.Options{
 		AsJSON: j.AsJSON, Strict: j.Strict, DashboardURL: j.dashboardURL, ExitOnPause: true, WorkerReady: j.workerReady, Reconnects: cl.OverSSH(),
-		RunsSweep: true,
+		RunsSweep: true, StopsSweep: !isLongLived,
 	})
 	isDetached := isLongLived && (errors.Is(err, app.ErrInterrupted) || console.IsBrokenPipe(err))
 	switch {

@@ -19,8 +19,21 @@ func (r *reporter) printNewMessages(p *sweeps.Progress) {
 	for _, line := range r.errors.newErrorLines(p, console.Now()) {
 		r.a.Note("%s", line)
 	}
+	if p.Outage.IsActive() && !r.printedOutage {
+		r.printedOutage = true
+		r.a.Note("%s", sweeps.BreakMessageIntoLines(p.Outage.Explain(console.Now())))
+	}
+	r.announceSecondChances(p)
 	r.printUrgentAdvice(p.AllWarnings)
 	r.printNewWarnings(Warnings(&p.SweepStatus))
+}
+
+// announceSecondChances says once that failed trials run again, because they may cost money.
+func (r *reporter) announceSecondChances(p *sweeps.Progress) {
+	if len(p.RetriedCrashes) > 0 && !p.Outage.IsActive() && !r.printedSecondChances {
+		r.printedSecondChances = true
+		r.a.Note("crashed trials get a second chance, in case the cause has passed; trial %d is the first", p.RetriedCrashes[0])
+	}
 }
 
 // printUrgentAdvice names the key outputs at the first save, and an unused GPU, while starting over still costs little.

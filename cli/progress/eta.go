@@ -88,9 +88,7 @@ type ETA struct {
 // ETA estimates the remaining time. Each running trial is extrapolated from its own progress, and counts toward the mean time of the
 // trials to come: the trials that finish first are the short ones. It returns false if no estimate is possible.
 func (p TrialTimes) ETA(st *sweeps.SweepStatus, f *sweepfile.File, at time.Time) (ETA, bool) {
-	// Nobody knows how long a wait for a worker, a quota or another sweep will take.
-	isWaiting := st.Counts.Running == 0 || st.AllWarnings.Has(sweeps.WarnSetAside)
-	if st.Total < 0 || st.State != sweeps.SweepRunning || isWaiting {
+	if st.Total < 0 || st.State != sweeps.SweepRunning || st.IsWaiting() || st.AllWarnings.Has(sweeps.WarnSetAside) {
 		return ETA{}, false
 	}
 	meanFinished := p.MeanDuration()

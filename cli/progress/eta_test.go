@@ -56,5 +56,9 @@ func TestETA(t *testing.T) {
 		if got, ok := times.ETA(st, testFile(t, ""), now); ok != (c.want > 0) || got.timeLeft.Round(time.Second) != c.want {
 			t.Errorf("%s: %s left (%t), want %s", c.name, got.timeLeft, ok, c.want)
 		}
+		st.Outage.Since = now
+		if got, ok := times.ETA(st, testFile(t, ""), now); ok {
+			t.Errorf("%s: %s left during an outage", c.name, got.timeLeft)
+		}
 	}
 }

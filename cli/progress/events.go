@@ -61,6 +61,7 @@ func (v *jsonView) update(p *sweeps.Progress) error {
 		v.printTrialEnd(sweep, t)
 	}
 	v.consumeEndedTrials(p)
+	v.announceSecondChances(p)
 	v.printNewWarnings(Warnings(&p.SweepStatus))
 	return v.emitProgress(p, time.Second)
 }
@@ -80,7 +81,7 @@ func (v *jsonView) emitWarnings(p *sweeps.Progress) {
 // emitProgress prints new warnings, and a progress event at most once per interval.
 func (v *jsonView) emitProgress(p *sweeps.Progress, interval time.Duration) error {
 	v.emitWarnings(p)
-	if p.State != sweeps.SweepRunning || p.Begun > 0 {
+	if !isStalled(p) {
 		v.waitReasons = nil
 	}
 	at := console.Now()

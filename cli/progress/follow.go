@@ -29,6 +29,8 @@ type Options struct {
 	ExitOnPause bool
 	// FailOnPause makes such a pause a failure, even if no trial has failed.
 	FailOnPause bool
+	// StopsSweep says that an interruption stops the sweep. If the sweep waits for an outage then, its results are printed, as for a pause.
+	StopsSweep bool
 	// Reconnects makes the command wait for a coordinator that has stopped. It is for a coordinator in another process, which may be restarted.
 	Reconnects bool
 	// WorkerReady is closed when the worker of this process has connected; nil if there is none.
@@ -73,6 +75,9 @@ func (a *Follower) Follow(ctx context.Context, cl *home.Client, id string, f *sw
 	timedOut := waitCtx.Err() != nil || callTimedOut // the coordinator may notice first
 	switch {
 	case ctx.Err() != nil:
+		if opt.StopsSweep && !opt.AsJSON && last != nil && last.Outage.IsActive() {
+			_, _ = a.printOutcome(context.WithoutCancel(ctx), cl, last, f, view) // the results are saved anyway
+		}
 		return app.ErrInterrupted
 	case timedOut && !done():
 		return app.ErrTimeout
@@ -82,11 +87,8 @@ func (a *Follower) Follow(ctx context.Context, cl *home.Client, id string, f *sw
 		return ErrStopped
 	}
 
-	end, err := a.readOutcome(ctx, cl, last, f)
+	end, err := a.printOutcome(ctx, cl, last, f, view)
 	if err != nil {
-		return err
-	}
-	if err := view.printResults(ctx, cl, end); err != nil {
 		return err
 	}
 	if end.isFailure(f.Spec, opt) {
@@ -95,8 +97,8 @@ func (a *Follower) Follow(ctx context.Context, cl *home.Client, id string, f *sw
 	return nil
 }
 
-// readOutcome reads the results of a sweep.
-func (a *Follower) readOutcome(ctx context.Context, cl *home.Client, last *sweeps.Progress, f *sweepfile.File) (*sweepOutcome, error) {
+// printOutcome reads and prints the results of a sweep.
+func (a *Follower) printOutcome(ctx context.Context, cl *home.Client, last *sweeps.Progress, f *sweepfile.File, view view) (*sweepOutcome, error) {
 	if st, err := cl.Sweep(ctx, string(last.ID)); err == nil && st.State == last.State { // the objective may have been chosen after the last message
 		last.SweepStatus = *st
 	}
@@ -110,7 +112,10 @@ func (a *Follower) readOutcome(ctx context.Context, cl *home.Client, last *sweep
 		commandStart: a.StartTime,
 	}
 	end.rows, err = end.data.Rows()
-	return end, err
+	if err != nil {
+		return nil, err
+	}
+	return end, view.printResults(ctx, cl, end)
 }
 
 // isFailure reports whether the command must exit with code 1.

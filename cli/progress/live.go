@@ -32,15 +32,20 @@ func (v *liveView) showWaitReasons(wait sweeps.WaitReason) {
 	}
 }
 
-// queueLines returns the lines that explain the queueing, and forgets them once it is over.
-func (v *liveView) queueLines(p *sweeps.Progress, width int) (lines []string) {
-	if p.Begun > 0 || p.State != sweeps.SweepRunning {
+// waitLines returns the lines that explain an outage or the queueing, and forgets the latter once it is over.
+func (v *liveView) waitLines(p *sweeps.Progress, at time.Time, width int) (lines []string) {
+	if !isStalled(p) {
 		v.queueReasons = nil
 	}
-	if len(v.queueReasons) == 0 {
+	var text string
+	switch {
+	case p.Outage.IsActive():
+		text = describeOutage(p.Outage, at)
+	case len(v.queueReasons) > 0:
+		text = queuedHeading + ": " + v.a.WithConnFlags(strings.Join(v.queueReasons, "; "))
+	default:
 		return nil
 	}
-	text := queuedHeading + ": " + v.a.WithConnFlags(strings.Join(v.queueReasons, "; "))
 	for _, line := range tabular.Wrap(tabular.Clean(text), width-3) {
 		lines = append(lines, "  "+line)
 	}
@@ -56,7 +61,7 @@ func (v *liveView) update(p *sweeps.Progress) error {
 	if p.State == sweeps.SweepPaused {
 		lines = append(lines, "  paused: "+pauseReason(p))
 	}
-	lines = append(lines, v.queueLines(p, width)...)
+	lines = append(lines, v.waitLines(p, at, width)...)
 	if best := v.bestSoFar().String(); best != "" && !p.MayBe.WithholdWinner() {
 		lines = append(lines, "  best so far: "+best+":"+v.best.FormatParameters())
 	}

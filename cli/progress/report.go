@@ -225,6 +225,8 @@ func (e *sweepOutcome) nextStep(file *spec.Spec) string {
 	checkComesFirst := check != nil && mostSucceeded && len(results.Failures(e.rows, e.commandStart)) == 0
 	mayLackValue := !preempted && file.OmittedByBaseline() != nil && e.hasOnlyBaselineFailed(file)
 	switch {
+	case e.State == sweeps.SweepRunning:
+		return "" // the note on the interruption has the step
 	case file.OutOfTime(e.Sweep):
 		return "to continue the sweep, raise `time_limit` or --time-limit"
 	case e.PausedForObjective && file.AwaitsObjective():

@@ -117,7 +117,7 @@ func TestOnlyABlockedSweepSaysThatNoTrialCanStart(t *testing.T) {
 	}
 	for state, isRepeated := range map[sweeps.TrialState]bool{sweeps.TrialFailed: false, sweeps.TrialFinished: true} {
 		stderr.Reset()
-		r.consumeEndedTrials(&sweeps.Progress{EndedTrials: []*sweeps.Trial{{State: state}}})
+		r.consumeEndedTrials(&sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{}}, EndedTrials: []*sweeps.Trial{{State: state}}})
 		r.showWaitReasons(sweeps.WaitReason{Sentences: []string{"no worker"}})
 		if (stderr.Len() > 0) != isRepeated {
 			t.Errorf("after a %s trial, the same wait printed %q", state, &stderr)
@@ -171,11 +171,11 @@ func TestQueueingLeavesTheLiveViewWhenATrialStarts(t *testing.T) {
 	v.showWaitReasons(wait)
 	v.showWaitReasons(sweeps.WaitReason{}) // the coordinator is not asked every second
 	p := &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{State: sweeps.SweepRunning}}}
-	if lines := v.queueLines(p, 80); len(lines) != 1 || lines[0] != "  queued behind other trials: no slot" || stderr.Len() > 0 {
+	if lines := v.waitLines(p, time.Time{}, 80); len(lines) != 1 || lines[0] != "  queued behind other trials: no slot" || stderr.Len() > 0 {
 		t.Errorf("drew %q, and printed %q", lines, &stderr)
 	}
 	p.Begun = 1
-	if lines := v.queueLines(p, 80); lines != nil {
+	if lines := v.waitLines(p, time.Time{}, 80); lines != nil {
 		t.Errorf("drew %q while a trial runs", lines)
 	}
 	v.reporter.showWaitReasons(wait)

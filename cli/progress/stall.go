@@ -22,12 +22,14 @@ const (
 	stallInterval  = 30 * time.Second
 )
 
-// explainWait returns the coordinator's explanation of the wait. It is empty while trials run, and between two requests. If nothing blocks the
-// sweep, it has only the preparations of workers.
+// isStalled reports whether a sweep waits, and its state does not say why.
+func isStalled(p *sweeps.Progress) bool { return p.State == sweeps.SweepRunning && p.IsWaiting() }
+
+// explainWait returns the coordinator's explanation of the wait. It is empty while trials run, and between two requests.
 func (s *stallDetector) explainWait(ctx context.Context, cl *home.Client, p *sweeps.Progress) sweeps.WaitReason {
 	at := console.Now()
 	switch {
-	case p.State != sweeps.SweepRunning || p.Begun > 0 || s.awaitsOwnWorker():
+	case !isStalled(p) || s.awaitsOwnWorker():
 		s.since, s.lastQueryTime = time.Time{}, time.Time{}
 		return sweeps.WaitReason{}
 	case s.since.IsZero():
@@ -37,14 +39,11 @@ func (s *stallDetector) explainWait(ctx context.Context, cl *home.Client, p *swe
 		return sweeps.WaitReason{}
 	}
 	s.lastQueryTime = at
-	wait, err := cl.ExplainNext(ctx, string(p.ID))
+	wait, err := p.ExplainWait(ctx, cl.ExplainNext)
 	if err != nil {
 		return sweeps.WaitReason{} // the answer only helps to understand the wait
 	}
-	var obstacles []string
-	if !wait.Starting {
-		obstacles = slices.DeleteFunc(wait.Sentences, func(sentence string) bool { return slices.Contains(wait.PreparationSentences, sentence) })
-	}
+	obstacles := slices.DeleteFunc(slices.Clone(wait.Sentences), func(sentence string) bool { return slices.Contains(wait.PreparationSentences, sentence) })
 	wait.Sentences = append(groupPreparations(wait.PreparationSentences), obstacles...)
 	return wait
 }

@@ -35,7 +35,7 @@ type view interface {
 	printResults(ctx context.Context, cl *home.Client, end *sweepOutcome) error
 }
 
-// sweepOutcome is a sweep that has ended or is paused, with its results.
+// sweepOutcome is a sweep that has ended, is paused or was interrupted during an outage, with its results.
 type sweepOutcome struct {
 	*sweeps.Progress
 	data           *results.Dataset
@@ -74,12 +74,14 @@ type reporter struct {
 	latestProgressTime time.Time // when it arrived
 
 	// What has been printed, so that nothing is printed twice.
-	printedWarnings   map[string]bool      // by warningKey
-	printedRemedy     string               // the last fix for shared files
-	printedAdvice     []sweeps.WarningKind // the notes that were printed
-	printedSource     *sweeps.MetricSource
-	printedWaitReason string
-	errors            errorLog
+	printedWarnings      map[string]bool      // by warningKey
+	printedRemedy        string               // the last fix for shared files
+	printedAdvice        []sweeps.WarningKind // the notes that were printed
+	printedSource        *sweeps.MetricSource
+	printedWaitReason    string
+	printedOutage        bool
+	printedSecondChances bool
+	errors               errorLog
 }
 
 func (r *reporter) reloadBestTrial(ctx context.Context, cl *home.Client, id sweeps.SweepID) {
@@ -94,6 +96,9 @@ func (r *reporter) catchUp(context.Context, *home.Client, sweeps.SweepID) error 
 const queuedHeading = "queued behind other trials"
 
 func (r *reporter) showWaitReasons(wait sweeps.WaitReason) {
+	if r.latestProgress != nil && r.latestProgress.Outage.IsActive() { // the progress shows that, with the current times
+		return
+	}
 	heading := "no trial can start"
 	if wait.Starting {
 		heading = "preparing the next trial"
@@ -213,9 +218,15 @@ func (v *logView) update(p *sweeps.Progress) error {
 	}
 	if paused {
 		line += ", paused: " + pauseReason(p)
+	} else if p.Outage.IsActive() {
+		line += ", " + describeOutage(p.Outage, at)
 	}
 	v.a.Note("%s %s: %s", at.Format(time.TimeOnly), p.Name, line)
 	return nil
+}
+
+func describeOutage(o sweeps.Outage, at time.Time) string {
+	return fmt.Sprintf("waiting after crashes (%s): %s", sweeps.BriefError(o.Error), o.DescribeSchedule(at))
 }
 
 // pauseReason returns why a sweep is paused, without the hints that status and the final summary add.

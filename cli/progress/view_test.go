@@ -43,3 +43,22 @@ func TestProgressLeavesOutIdleTime(t *testing.T) {
 		}
 	}
 }
+
+func TestOutagesAndSecondChancesAreAnnouncedOnce(t *testing.T) {
+	var stderr bytes.Buffer
+	v := logView{reporter: reporter{a: NewFollower(app.New("", nil, nil, &stderr)), f: testFile(t, "")}}
+	outage := sweeps.Outage{Since: time.Unix(1, 0), Error: "connection refused"}
+	for i, o := range []sweeps.Outage{outage, outage, {}, outage, {}} {
+		sw := &sweeps.Sweep{Name: "s", State: sweeps.SweepRunning, Outage: o, RetriedCrashes: []int64{7}}
+		if err := v.update(&sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: sw, Begun: 1}}); err != nil {
+			t.Fatal(err)
+		}
+		hints, chances := strings.Count(stderr.String(), "`retries: 0`"), strings.Count(stderr.String(), "second chance")
+		if hints != 1 || chances != min(i/2, 1) {
+			t.Fatalf("after update %d, it has printed:\n%s", i, &stderr)
+		}
+	}
+	if !strings.Contains(stderr.String(), "waiting after crashes (connection refused)") {
+		t.Errorf("the progress lacks the wait:\n%s", &stderr)
+	}
+}

@@ -70,7 +70,7 @@ func (a *commands) printSweepFile(ctx context.Context, sweep string) error {
 	return err
 }
 
-// explainIdleSweep explains why no trial of a sweep is running, one sentence per string. It returns nil if one is, or if the sweep has ended.
+// explainIdleSweep explains why a sweep waits, one sentence per string. It returns nil if it does not.
 func (a *commands) explainIdleSweep(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) ([]string, error) {
 	switch {
 	case st.State.Terminal():
@@ -82,15 +82,9 @@ func (a *commands) explainIdleSweep(ctx context.Context, cl *home.Client, st *sw
 	case cl.Offline:
 		return []string{fmt.Sprintf("no coordinator runs in this swath home; resume the sweep with `swath resume %s`, or start `swath coordinator` and `swath worker`",
 			shell.Quote(st.Name))}, nil
-	case st.Counts.Running == 0:
-		return cl.Explain(ctx, string(st.ID)+"/next")
-	case st.Begun == 0: // its trials may be queued behind those of another sweep
-		wait, err := cl.ExplainNext(ctx, string(st.ID))
-		if !wait.Starting {
-			return wait.Sentences, err
-		}
 	}
-	return nil, nil
+	wait, err := st.ExplainWait(ctx, cl.ExplainNext)
+	return wait.Sentences, err
 }
 
 func (a *commands) withConnFlags(texts []string) (list []string) {
@@ -206,7 +200,7 @@ func describeConstraintViolations(ctx context.Context, cl *home.Client, st *swee
 }
 
 // printStatus prints the status of a sweep. timeLeft is an estimate, and violations counts the trials that violate metric
-// constraints. lastAction is the latest audit log entry. waitReasons explain what the next trial waits for, if no trial runs.
+// constraints. lastAction is the latest audit log entry. waitReasons explain what the next trial waits for, if the sweep waits.
 // failures are the errors of failed trials.
 func (a *commands) printStatus(
 	st *sweeps.SweepStatus, workers []sweeps.WorkerStatus, timeLeft string, best *progress.BestTrial, summary *analysis.Conclusion, violations, lastAction string,

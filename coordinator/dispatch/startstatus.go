@@ -10,7 +10,7 @@ import (
 // its next trials. The sweep may still have no process, for example while a worker preloads imports.
 func (s *State) IsStarting(id sweeps.SweepID) bool {
 	sw := s.sweeps[id]
-	if sw == nil || sw.State != sweeps.SweepRunning {
+	if sw == nil || sw.State != sweeps.SweepRunning || sw.Outage.IsActive() {
 		return false
 	}
 	for _, t := range sw.running {
@@ -25,7 +25,7 @@ func (s *State) IsStarting(id sweeps.SweepID) bool {
 // IsQueued reports whether a sweep only waits its turn: other trials occupy a worker that could run its next trial.
 func (s *State) IsQueued(id sweeps.SweepID) bool {
 	sw := s.sweeps[id]
-	if sw == nil || !s.isDispatching(sw) || sw.policy.UnreadableReason != "" || sw.machinesPerTrial() > 1 {
+	if sw == nil || !s.isDispatching(sw) || sw.Outage.IsActive() || sw.machinesPerTrial() > 1 {
 		return false
 	}
 	for _, t := range sw.running {
@@ -34,7 +34,7 @@ func (s *State) IsQueued(id sweeps.SweepID) bool {
 		}
 	}
 	return s.quotaBlockReason(sw) == "" && slices.ContainsFunc(s.sortedWorkers, func(w *worker) bool {
-		isUsable := w.acceptsTrials() && w.suits(sw.request) && !sw.excludes(w) && !sw.isSuspended(w) && !s.avoidsAfterStartFailures(sw, w)
+		isUsable := w.acceptsTrials() && w.suits(sw.request) && !s.avoidsWorker(sw, w)
 		lacksGPU := w.effectiveNeeds(sw.request.needs).WantsGPU() && explainUnavailableGPUs(sw, []*worker{w}) != nil
 		return isUsable && !lacksGPU && w.busySlots() > 0 && !w.fitsNow(sw.request)
 	})

@@ -59,11 +59,12 @@ func (s *State) describeTrouble(w *worker) string {
 		problems = append(problems, sweeps.BriefError(reason))
 	}
 	for _, sw := range s.sweepOrder {
-		if i := sw.exclusionIndex(w); i >= 0 {
-			problems = append(problems, "excluded from "+sw.Name+": "+sweeps.BriefError(sw.Exclusions[i].Error))
-		} else if sw.isSuspended(w) {
+		switch block := s.workerBlock(sw, w); {
+		case block == blockedByExclusion:
+			problems = append(problems, "excluded from "+sw.Name+": "+sweeps.BriefError(sw.Exclusions[sw.exclusionIndex(w)].Error))
+		case block == blockedBySuspension:
 			problems = append(problems, "suspended for "+sw.Name+": "+sweeps.BriefError(sw.workers.findStreak(streakOfWorker(w)).lastError))
-		} else if sw.hasRepeatedStartFailure(w) {
+		case sw.hasRepeatedStartFailure(w): // also if it gets trials, because no other worker is left
 			problems = append(problems, "cannot start trials of "+sw.Name+": "+sweeps.BriefError(sw.startFailures[w].lastError))
 		}
 	}
@@ -102,12 +103,8 @@ func (s *State) Workers() []sweeps.WorkerStatus {
 	for _, w := range s.workers {
 		var exclusions []string
 		for _, sw := range s.sweepOrder {
-			if sw.excludes(w) {
-				exclusions = append(exclusions, sw.describeExclusion(w))
-			} else if sw.isSuspended(w) {
-				exclusions = append(exclusions, sw.describeSuspension(w))
-			} else if s.avoidsAfterStartFailures(sw, w) {
-				exclusions = append(exclusions, sw.describeStartFailure(w))
+			if block := s.workerBlock(sw, w); block.followsFailures() {
+				exclusions = append(exclusions, block.describe(sw, w))
 			}
 		}
 		list = append(list, sweeps.WorkerStatus{

@@ -88,3 +88,32 @@ func TestABetterTrialIsTold(t *testing.T) {
 		t.Errorf("the mail is\n%s", text)
 	}
 }
+
+func TestAnOutageIsNotifiedOnce(t *testing.T) {
+	mail := filepath.Join(t.TempDir(), "mail")
+	channel, err := ParseChannel(`echo $SWATH_NEWS_EVENT >> ` + mail)
+	if err != nil {
+		t.Fatal(err)
+	}
+	n := New(map[string]Channel{"mail": channel}, slog.New(slog.DiscardHandler))
+	n.sendCtx = t.Context()
+	sw := &sweeps.Sweep{Name: "a", File: "a.yaml", Source: []byte("method: grid\nnotify: mail\nparameters: {x: {values: [1]}}\ncommand: [train]\n")}
+	var notified time.Time
+	for _, c := range []struct {
+		name             string
+		goodStart, since int64
+		want             int
+	}{
+		{"the wait begins", 1, 10, 1},
+		{"a try fails", 1, 10, 1},
+		{"an older trial has finished", 5, 20, 1},
+		{"a later trial has finished", 25, 30, 2},
+	} {
+		sw.Recovery.LastGoodStart, sw.Outage.Since = time.Unix(c.goodStart, 0), time.Unix(c.since, 0)
+		n.notifyNewOutage(sw, &notified)
+		n.deliveries.Wait()
+		if text, err := os.ReadFile(mail); err != nil || strings.Count(string(text), "waiting") != c.want {
+			t.Errorf("%s: the events are %q (%v), want %d", c.name, text, err, c.want)
+		}
+	}
+}

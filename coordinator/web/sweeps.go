@@ -30,7 +30,7 @@ type homePage struct {
 type sweepSummary struct {
 	apijson.Sweep
 	WaitingTrials    int64    `json:"waiting"`       // trials that wait for another attempt
-	WaitReason       string   `json:"why,omitempty"` // why no trial runs although the sweep has not ended; see describeWait
+	WaitReason       string   `json:"why,omitempty"` // see describeWait
 	Metric           string   `json:"metric,omitempty"`
 	Goal             string   `json:"goal,omitempty"`
 	Labels           labels   `json:"labels,omitempty"`
@@ -76,13 +76,13 @@ func summaryOf(st *sweeps.SweepStatus) sweepSummary {
 	return s
 }
 
-// describeWait says why none of a sweep's trials is on a worker; empty if one is. Pages estimate no time while there is a reason.
+// describeWait says why a sweep waits; empty if it does not. Pages estimate no time while there is a reason.
 func describeWait(ctx context.Context, c *coordinator.Coordinator, st *sweeps.SweepStatus) string {
-	if !c.IsRunning() || st.State.Terminal() || st.Counts.Running > 0 {
+	if !c.IsRunning() {
 		return ""
 	}
-	wait, _ := c.ExplainNext(ctx, string(st.ID)) // the page is useful without it
-	return strings.Join(wait.Sentences, "; ")    // the first may only tell the next trial's history
+	wait, _ := st.ExplainWait(ctx, c.ExplainNext) // the page is useful without it
+	return strings.Join(wait.Sentences, "; ")     // the first may only tell the next trial's history
 }
 
 func (s *Server) loadHomePage(ctx context.Context, c *coordinator.Coordinator) (*homePage, error) {

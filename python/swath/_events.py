@@ -14,6 +14,7 @@ class SweepStatus(TypedDict, total=False):
     name: str
     state: str
     reason: str
+    outage: dict[str, str]
     interrupted: bool
     objective: Any
     read_from: dict[str, str]

@@ -128,7 +128,9 @@ class Progress:
         parts += [f"{event.get(key)} {key}" for key in ("running", "failed", "cancelled", "reused") if event.get(key)]
         if event["state"] == "paused":
             parts.append("paused: " + event.get("reason", "").partition("; hint: ")[0])
-        if self._seconds_left and event["event"] != "end":
+        elif "outage" in event:
+            parts.append("waiting after crashes: " + event["outage"]["error"].partition("; hint: ")[0])
+        elif self._seconds_left and event["event"] != "end":
             parts.append(f"about {_format_duration(self._seconds_left)} left")
         line = ", ".join(parts)
         if self._best:

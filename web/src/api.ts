@@ -18,7 +18,7 @@ export interface Sweep {
   excluded: number
   waiting: number
   reason?: string | undefined
-  why?: string | undefined // why none of its trials is on a worker
+  why?: string | undefined // why it waits: none of its trials runs, or they keep crashing
   out_of_time?: boolean | undefined // it is cancelled because it used up its time limit
   idle_seconds: number // the part of its age in which no trial ran
   created: string
@@ -100,7 +100,6 @@ export interface SweepDetails extends Sweep, StepUnits {
   in_doubt: boolean // whether another printed number may be the objective, with another best trial
   goals: Record<string, 'minimize' | 'maximize'> // of the metrics that have one
   warnings: Warning[]
-  next: string[]
   alive: boolean
   can_settle: boolean
   editable?: boolean // set by the page: see Connection

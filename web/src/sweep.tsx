@@ -219,7 +219,7 @@ export function SweepPage({ name }: { name: string }) {
   useEffect(() => {
     if (model && stored?.ended && !hasFinalTrials) reload.current?.schedule()
   }, [model, stored?.ended, hasFinalTrials])
-  // Load details that the stream does not send, such as why the next trial waits.
+  // Load details that the stream does not send.
   useThrottledRequest(
     async () => {
       if (sweep && connection.state !== 'gone') await loadDetails().catch(showRefusal)
@@ -253,8 +253,6 @@ export function SweepPage({ name }: { name: string }) {
         )}
       </Page>
     )
-  // `next` also explains a trial that its worker prepares, but only `why` is updated while the page is open.
-  const waitReason = sweep.why ?? sweep.next.join('; ')
   return (
     <Page
       breadcrumbs={path}
@@ -283,8 +281,8 @@ export function SweepPage({ name }: { name: string }) {
             To continue the sweep, run <code>swath resume {sweep.name}</code>.
           </p>
         )}
-        {sweep.alive && sweep.running === 0 && sweep.state === 'running' && waitReason && (
-          <p class="about">The next trial is waiting: {waitReason}</p>
+        {sweep.alive && sweep.state === 'running' && sweep.why && (
+          <p class="about">The next trial is waiting: {sweep.why}</p>
         )}
       </section>
       {error && <ErrorMessage error={error} />}

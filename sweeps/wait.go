@@ -1,0 +1,42 @@
+package sweeps
+
+import (
+	"context"
+	"fmt"
+	"time"
+)
+
+// IsWaiting reports whether a sweep that has not ended makes no progress. Trials that began before an outage may still run.
+// Nobody knows how long a wait takes, so such a sweep has no estimate.
+func (st *SweepStatus) IsWaiting() bool {
+	return !st.State.Terminal() && (st.Begun == 0 || st.Outage.IsActive())
+}
+
+// ExplainWait says why the sweep waits, for all outputs. It has no sentences unless the sweep waits, and only the preparations of workers
+// if nothing blocks it. explainNext asks the coordinator.
+func (st *SweepStatus) ExplainWait(ctx context.Context, explainNext func(context.Context, string) (WaitReason, error)) (WaitReason, error) {
+	if !st.IsWaiting() {
+		return WaitReason{}, nil
+	}
+	wait, err := explainNext(ctx, string(st.ID))
+	if wait.Starting {
+		wait.Sentences = wait.PreparationSentences
+	}
+	return wait, err
+}
+
+// DescribeSchedule says when a waiting sweep tries again, and when it gives up.
+func (o Outage) DescribeSchedule(now time.Time) string {
+	const clock = time.TimeOnly + " MST" // the reader may be in another zone than the coordinator
+	try := "a try is running or waits for a slot"
+	if now.Before(o.NextTry) {
+		try = "the next try is at " + o.NextTry.Local().Format(clock)
+	}
+	return fmt.Sprintf("%s; without a success, the sweep pauses after %s, or ends if it has no other trials", try, o.End.Local().Format(clock))
+}
+
+// Explain returns the error, the schedule, and how to turn waiting off.
+func (o Outage) Explain(now time.Time) string {
+	return fmt.Sprintf("trials keep crashing, so the sweep waits in case the cause passes; %s; the last error: %s; hint: `retries: 0` in the sweep file turns waiting off",
+		o.DescribeSchedule(now), o.Error)
+}
