@@ -24,8 +24,8 @@ const (
 	// TrialFinished ended well; its metrics are final. Only a user moves it: back to pending to run this very trial
 	// again, or to cancelled to discard its result.
 	TrialFinished TrialState = "finished"
-	// TrialFailed used up its retries, or failed in a way that no retry can fix. Only a user's rerun moves it back to
-	// pending.
+	// TrialFailed used up its retries, or failed in a way that no retry can fix. A user's rerun moves it back to pending.
+	// While its sweep runs, so does the dispatcher, if the place or the time may have been the cause.
 	TrialFailed TrialState = "failed"
 	// TrialCancelled was cancelled by a user, or its result was discarded. Only a user moves it back: a rerun to pending,
 	// or, for a discarded result, to finished.
@@ -51,7 +51,7 @@ func TrialStates() []TrialState {
 
 // trialTransitions is the transition table: the states that each state may move to.
 var trialTransitions = map[TrialState][]TrialState{
-	TrialPending:   {TrialRunning, TrialCancelled, TrialFailed}, // failed if its request is invalid or can never be met
+	TrialPending:   {TrialRunning, TrialCancelled, TrialFailed}, // failed if its request cannot be met, or the retry of its crash is cancelled
 	TrialRunning:   {TrialFinished, TrialFailed, TrialPending, TrialCancelled},
 	TrialFinished:  {TrialPending, TrialCancelled},
 	TrialFailed:    {TrialPending},

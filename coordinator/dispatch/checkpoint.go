@@ -103,7 +103,7 @@ func (s *State) onLateCheckpoint(now time.Time, e LateCheckpoint) error {
 		if t.State == sweeps.TrialFinished {
 			keep = max(e.Policy.CheckpointRetention.Last, 1)
 		}
-		s.trialUpdates = append(s.trialUpdates, TrialUpdate{Ref: latestAttemptRef(t), Checkpoints: list[:min(len(list), keep)]})
+		s.updateEndedTrials(sw, TrialUpdate{Ref: latestAttemptRef(t), Checkpoints: list[:min(len(list), keep)]})
 	}
 	if !e.CannotBeBest && !t.IsDiscarded() && !t.Assigned.Before(e.Policy.ObjectiveSetAt) {
 		addToBestCheckpoints(record, e.Policy, sweeps.KeptCheckpoint{Index: t.Index, Checkpoint: c})

@@ -49,7 +49,7 @@ func (sw *sweep) countEnd(t *sweeps.Trial) {
 	if sw.retriesCrashes() {
 		// In a grid, other numbers are often other invalid values, with valid ones still to come. And many configurations may diverge.
 		ignoresNumbers := len(sw.policy.GridSizes) == 0 && t.Outcome.Class != sweeps.ClassDiverged
-		if kind := errorKindOf(t.Outcome); kind == transientKind {
+		if kind := sw.errorKindOf(t.Outcome); kind == transientKind {
 			systemError = kind
 		} else if ignoresNumbers {
 			message = kind

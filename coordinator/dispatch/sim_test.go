@@ -506,7 +506,7 @@ func (s *sim) restart() {
 		s.dormant[id] = sub.Policy.Dormant
 		var live []*sweeps.Trial
 		for _, t := range s.disk.rows(id) {
-			if !t.State.Terminal() {
+			if !t.State.Terminal() || t.State == sweeps.TrialFailed {
 				clone := *t
 				live = append(live, &clone)
 			}
