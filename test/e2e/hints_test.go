@@ -92,6 +92,11 @@ var hintScenarios = map[string]string{
 		swath coordinator &
 		swath submit sweep.yaml
 		! swath submit sweep.yaml --set x=3`,
+	"paused predecessor": `
+		swath coordinator &
+		swath submit sweep.yaml; swath pause s
+		echo 'after: s' >> sweep.yaml; swath submit sweep.yaml --name second
+		! swath explain second/next`,
 	"interrupted and changed sweep": interrupt + `
 		! swath run sweep.yaml --set x=3`,
 	"cancelled sweep": interrupt + `
