@@ -69,8 +69,10 @@ func (n Need) WorkerNamePrefix(kind string) string {
 type Demand struct {
 	Need
 	WaitingTrials int64
-	Sweep         string // the sweep of the first waiting trial
-	Note          string // for the user; may be empty
+	// HeldTrials are those of the waiting trials that get no new jobs. Their queued jobs keep their places.
+	HeldTrials int64
+	Sweep      string // the sweep of the first waiting trial
+	Note       string // for the user; may be empty
 	// MayUseGPU says that the sweep file does not mention GPUs, so its trials would get one on an ordinary worker.
 	MayUseGPU bool
 	// Exclusions are the workers that get no trials of the sweep.

@@ -136,6 +136,9 @@ func spareStuckJob(jobs []ObservedJob) int {
 // jobsToSubmit returns the jobs to submit, one element each. Jobs whose workers have yet to start, or are idle, count as available.
 func (p Policy) jobsToSubmit(waiting []Demand, jobs []ObservedJob) (missing []Demand) {
 	demands := slices.Clone(waiting)
+	for i := range demands {
+		demands[i].WaitingTrials -= demands[i].HeldTrials
+	}
 	freeSlots := map[Need]int64{}
 	for _, j := range jobs {
 		if !j.Busy {

@@ -158,6 +158,40 @@ func TestCorrectingAMistake(t *testing.T) {
 	}
 }
 
+func TestAnOutageNeedsOneJob(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 5, "")
+	c.pass("1 2", "2 test jobs are waiting")
+	c.sweep.Outage.Since = c.now
+	c.pass("1 2", "2 test jobs are waiting") // they keep their places in the queue
+
+	// Their workers get no trial, and exit. That is no failure.
+	c.jobs, c.forgets, c.connected = nil, true, true
+	c.pass("3", "1 test job is waiting")
+	c.pass("3", "1 test job is waiting")
+
+	c.jobs[0].State, c.sweep.Begun = launch.Running, 1
+	c.workers = []sweeps.WorkerStatus{{Worker: sweeps.Worker{Name: "test-3"}, Connected: true, Running: 1}}
+	c.sweep.Running = []*sweeps.Trial{{Assigned: c.now.Add(time.Second)}}
+	c.pass("3", "")
+	c.sweep.Outage = sweeps.Outage{}
+	c.pass("3 4", "1 test job is waiting")
+}
+
+func TestAnOutageNeedsTheJobsOfOneTrial(t *testing.T) {
+	t.Parallel()
+	for resources, want := range map[string]int{"": 1, "resources: {machines: 3}": 3} {
+		c := newCluster(t, 50, resources)
+		c.sweep.Outage.Since = c.now
+		c.sweep.Running = []*sweeps.Trial{{Assigned: c.now.Add(-time.Hour)}} // its job cannot run a retry
+		const slots = 2
+		demands, _, err := Demands(t.Context(), c, c, slots, nil, nil)
+		if got := len(launch.Policy{Slots: slots, Limit: 20}.Decide(demands, nil).Submit); got != want || err != nil {
+			t.Errorf("%q: %d jobs are submitted, want %d (%v)", resources, got, want, err)
+		}
+	}
+}
+
 func TestFailuresReachTheStatus(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1, "resources: {gpus: 0}")

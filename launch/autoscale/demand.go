@@ -68,6 +68,7 @@ func Demands(
 		for _, x := range full.Exclusions {
 			d.Exclusions = append(d.Exclusions, launch.Exclusion{Worker: string(x.Worker), Name: x.Name, StartFailed: x.StartFailed})
 		}
+		first := len(list)
 		if full.Counts.Retrying > 0 {
 			larger, err := demandsAfterOOM(ctx, cl, queue, d, oomJobs)
 			if err != nil {
@@ -81,8 +82,25 @@ func Demands(
 		if d.WaitingTrials > 0 {
 			list = append(list, d)
 		}
+		if full.Outage.IsActive() {
+			holdAllButOneTrial(list[first:], full, max(s.Resources.Machines, 1)*slots)
+		}
 	}
 	return list, unmet, nil
+}
+
+// holdAllButOneTrial limits the demands of a sweep that waits for the end of an outage to the slots of one trial's jobs, which suffice to
+// find out whether it has ended.
+func holdAllButOneTrial(demands []launch.Demand, sw *sweeps.SweepStatus, slots int) {
+	left := int64(slots)
+	if slices.ContainsFunc(sw.Running, func(t *sweeps.Trial) bool { return t.Assigned.After(sw.Outage.Since) }) {
+		left = 0 // a retry has its jobs already
+	}
+	for i, d := range demands {
+		granted := min(left, d.WaitingTrials)
+		demands[i].HeldTrials = d.WaitingTrials - granted
+		left -= granted
+	}
 }
 
 // demandsAfterOOM returns the part of a sweep's demand that needs more memory: its trials that wait for another attempt since they ran out of it.

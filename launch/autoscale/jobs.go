@@ -155,7 +155,7 @@ func (k *Autoscaler) hasOnlyWaitingTrials(ctx context.Context, sweep string) boo
 		return false
 	}
 	st, err := k.client.Sweep(ctx, sweep)
-	return err == nil && st.State == sweeps.SweepRunning && st.Counts.Running+st.Counts.Retrying == 0
+	return err == nil && st.State == sweeps.SweepRunning && !st.Outage.IsActive() && st.Counts.Running+st.Counts.Retrying == 0
 }
 
 // hasStartedTrial reports whether the worker of a job has started the script of a trial, in its own sweep or an active one.
