@@ -8,10 +8,13 @@ import (
 	"path/filepath"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"swath/internal/fileio"
+	"swath/proto/wire"
 	"swath/sweeps"
+	"swath/worker/exec"
 )
 
 // sleepingDepot is a coordinator on a laptop.
@@ -57,6 +60,43 @@ func TestIdleExitWaitsForTheOnlyCopyOfACheckpoint(t *testing.T) {
 		t.Error(err)
 	}
 	gone(t, path)
+}
+
+func TestOnlyFutileRetriesKeepTheIdleTime(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		duringOutage bool
+		class        sweeps.Class // empty if the attempt is given back
+		keeps        bool
+	}{
+		"a failed retry":      {true, sweeps.ClassExit, true},
+		"a recalled retry":    {true, "", true},
+		"a finished retry":    {true, sweeps.ClassOK, false},
+		"a pruned retry":      {true, sweeps.ClassStopped, false},
+		"an ordinary failure": {false, sweeps.ClassExit, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			a := &Agent{cfg: Config{IdleExit: 10 * time.Minute}, attempts: map[sweeps.AttemptRef]*attempt{}, lastAttemptChange: time.Now()}
+			at := &attempt{lifecycle: newLifecycle(), start: wire.Start{DuringOutage: tt.duringOutage}}
+			time.Sleep(7 * time.Minute)
+			a.addAttempt(at)
+			time.Sleep(time.Hour)
+			if a.timeUntilIdleExit() <= 0 {
+				t.Errorf("%s: the worker exits while it holds the attempt", name)
+			}
+			if tt.class != "" {
+				at.lifecycle.finish(exec.End{Outcome: sweeps.Outcome{Class: tt.class}})
+			}
+			a.removeAttempt(at)
+			want := 10 * time.Minute
+			if tt.keeps {
+				want = 3 * time.Minute
+			}
+			if got := a.timeUntilIdleExit(); got != want {
+				t.Errorf("%s: the worker exits in %s, want %s", name, got, want)
+			}
+		})
+	}
 }
 
 func TestInheritTakesOverTheDirectoryOfAnotherHostName(t *testing.T) {

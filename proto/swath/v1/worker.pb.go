@@ -1436,9 +1436,14 @@ type Start struct {
 	FallsBack bool `protobuf:"varint,25,opt,name=falls_back,json=fallsBack,proto3" json:"falls_back,omitempty"`
 	// local_since is the first attempt whose unsent checkpoint is newer than from, and was not discarded. A worker that has
 	// such a checkpoint resumes from it. With 0, it does not.
-	LocalSince    int32       `protobuf:"varint,26,opt,name=local_since,json=localSince,proto3" json:"local_since,omitempty"`
-	Replaced      int32       `protobuf:"varint,41,opt,name=replaced,proto3" json:"replaced,omitempty"` // the attempt whose result this rerun replaces, and whose artifacts the worker keeps; 0 for none
-	Shared        *SharedCopy `protobuf:"bytes,40,opt,name=shared,proto3" json:"shared,omitempty"`      // where from is on shared storage, if it is there
+	LocalSince int32       `protobuf:"varint,26,opt,name=local_since,json=localSince,proto3" json:"local_since,omitempty"`
+	Replaced   int32       `protobuf:"varint,41,opt,name=replaced,proto3" json:"replaced,omitempty"` // the attempt whose result this rerun replaces, and whose artifacts the worker keeps; 0 for none
+	Shared     *SharedCopy `protobuf:"bytes,40,opt,name=shared,proto3" json:"shared,omitempty"`      // where from is on shared storage, if it is there
+	// retries_crashes says that the sweep waits and retries after transient errors. The worker then reports a failure as such an error
+	// if the project directory has vanished.
+	RetriesCrashes bool `protobuf:"varint,42,opt,name=retries_crashes,json=retriesCrashes,proto3" json:"retries_crashes,omitempty"`
+	// during_outage says that the sweep waits for the end of an outage. Unless the attempt finishes, it does not reset the worker's idle time.
+	DuringOutage  bool `protobuf:"varint,43,opt,name=during_outage,json=duringOutage,proto3" json:"during_outage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1604,6 +1609,20 @@ func (x *Start) GetShared() *SharedCopy {
 		return x.Shared
 	}
 	return nil
+}
+
+func (x *Start) GetRetriesCrashes() bool {
+	if x != nil {
+		return x.RetriesCrashes
+	}
+	return false
+}
+
+func (x *Start) GetDuringOutage() bool {
+	if x != nil {
+		return x.DuringOutage
+	}
+	return false
 }
 
 // RequestFileReport asks the worker to call ReportFiles, because a user has deleted files. It is sent only to workers
@@ -3039,7 +3058,7 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\rsweep_created\x18/ \x01(\v2\x1a.google.protobuf.TimestampR\fsweepCreated\x1a6\n" +
 	"\bEnvEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa1\x05\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xef\x05\n" +
 	"\x05Start\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12\x19\n" +
 	"\btrial_id\x18\x02 \x01(\tR\atrialId\x12\x1f\n" +
@@ -3064,7 +3083,9 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\vlocal_since\x18\x1a \x01(\x05R\n" +
 	"localSince\x12\x1a\n" +
 	"\breplaced\x18) \x01(\x05R\breplaced\x12,\n" +
-	"\x06shared\x18( \x01(\v2\x14.swath.v1.SharedCopyR\x06shared\"\x13\n" +
+	"\x06shared\x18( \x01(\v2\x14.swath.v1.SharedCopyR\x06shared\x12'\n" +
+	"\x0fretries_crashes\x18* \x01(\bR\x0eretriesCrashes\x12#\n" +
+	"\rduring_outage\x18+ \x01(\bR\fduringOutage\"\x13\n" +
 	"\x11RequestFileReport\"\x15\n" +
 	"\x13RequestSharedReport\"`\n" +
 	"\fRequestChunk\x12\x0e\n" +
