@@ -1,0 +1,47 @@
+//go:build system && linux
+
+package journeys_test
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// refuseConnections makes train.py crash before it trains, from the trial with the index in ~/outage-at on.
+const refuseConnections = `if index >= int((home / "outage-at").read_text() or 0):
+    raise ConnectionRefusedError(111, "Connection refused")
+`
+
+// The data server fails twice during a search with a pruner. The user interrupts the first wait, and the coordinator is killed in the second.
+func TestASearchOutlastsOutages(t *testing.T) {
+	t.Parallel()
+	l := newLab(t)
+	laptop := l.laptop
+	const firstCheck = "if args.lr <= 0:"
+	laptop.write("project/train.py", strings.Replace(laptop.read("project/train.py"), firstCheck, refuseConnections+firstCheck, 1))
+	failFrom := func(index int) { laptop.write("outage-at", strconv.Itoa(index)) }
+	const announcement = "the sweep waits in case the cause passes"
+	const isWaiting = `swath status lr-search --json | grep -q '"next_try"'`
+
+	failFrom(4)
+	run := laptop.start("swath run sweep.yaml --slots 1")
+	awaitMessage(t, run, announcement)
+	laptop.pressCtrlC(run).Want(t, 130).WantStdout(t, "4 finished", "best trial: ").WantStderr(t, "Connection refused", "repeat the command")
+
+	failFrom(8)
+	run = laptop.start("echo $$ >~/run.pid; exec swath run sweep.yaml --slots 1")
+	laptop.await("swath status lr-search | grep -q ' 8 finished' && " + isWaiting)
+	laptop.ok("kill -KILL $(cat ~/run.pid)")
+	run.Wait()
+
+	laptop.start("swath coordinator").AwaitStdout("coordinator ready")
+	laptop.ok(isWaiting)
+	failFrom(allTrials)
+	laptop.start("swath worker --slots 1")
+	summary := laptop.ok("swath watch lr-search --exit-on-pause").WantStdout(t, "20 finished")
+	if strings.Contains(summary.Out, "warning") {
+		t.Errorf("the summary has a false warning:\n%s", summary.Out)
+	}
+	l.checkResults("lr-search")
+}
