@@ -229,3 +229,18 @@ func TestARestartChangesNoRetry(t *testing.T) {
 		}
 	}
 }
+
+func TestAStartTellsTheWorkerAboutTheWait(t *testing.T) {
+	t.Parallel()
+	l := newOneGPULab(t).failBetween(refusedError, 20*time.Minute, 35*time.Minute).submit("s", "", 60, Policy{}).advanceUntil(isWaiting)
+	firstRetry := len(l.starts)
+	l.advance()
+	for i, want := range map[int]bool{firstRetry - 1: false, firstRetry: true, len(l.starts) - 1: false} {
+		if start := l.starts[i]; !start.RetriesCrashes || start.DuringOutage != want {
+			t.Errorf("start %d is %+v, want RetriesCrashes, and %v for DuringOutage", i, start, want)
+		}
+	}
+	if start := newOneGPULab(t).submit("s", "", 1, Policy{SkipsOutageWait: true}).starts[0]; start.RetriesCrashes {
+		t.Errorf("a sweep without retries starts %+v", start)
+	}
+}
