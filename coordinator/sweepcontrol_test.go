@@ -130,7 +130,7 @@ func TestCancelThenRestart(t *testing.T) {
 func TestRerunFailed(t *testing.T) {
 	bubble(t, func(w *world) {
 		a := w.connect("a", 3)
-		w.submit("s", 3, "")
+		w.submit("s", 3, "retries: 0")
 		a.wantSaid("start s/0#1, start s/1#1, start s/2#1")
 		a.run(at("s", 0, 1), sweeps.ClassOK, 0.5)
 		a.run(at("s", 1, 1), sweeps.ClassExit, 7)
@@ -553,7 +553,7 @@ func TestChangeOfASweepThatJustEnded(t *testing.T) {
 		t.Run(what, func(t *testing.T) {
 			bubble(t, func(w *world) {
 				a := w.connect("a", 2)
-				w.submit("s", 2, "")
+				w.submit("s", 2, "retries: 0")
 				a.run(at("s", 0, 1), sweeps.ClassOK, 0.5)
 				before, err := w.store.Sweep("s")
 				if err != nil || before.State != sweeps.SweepRunning {

@@ -9,18 +9,20 @@ import (
 	"swath/test/harness"
 )
 
-// The search proposes the configuration of trial 1 again, but has no room to replace trial 3.
-func TestReplacedTrialDoesNotRunAgain(t *testing.T) {
-	t.Parallel()
-	home := t.TempDir()
-	do := func(args ...string) harness.Outcome { return harness.RunInProcess(t, append(args, "--home", home)...) }
-	file := harness.WriteTempFile(t, "s.yaml", `name: s
+const rateLimitedSearch = `name: s
 method: bayes
 run_cap: 4
 metric: {name: loss}
 command: [sh, -c, 'case $SWATH_INDEX.$SWATH_ATTEMPT in [13].1) echo "HTTP Error 429: Too Many Requests" >&2; exit 1;; esac; echo loss=$0', '${x}']
 parameters: {x: {min: 0.0, max: 1.0}}
-`)
+`
+
+// The search proposes the configuration of trial 1 again, but has no room to replace trial 3.
+func TestReplacedTrialDoesNotRunAgain(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	do := func(args ...string) harness.Outcome { return harness.RunInProcess(t, append(args, "--home", home)...) }
+	file := harness.WriteTempFile(t, "s.yaml", rateLimitedSearch+"retries: 0\n")
 	first := do("run", file, "--slots", "1")
 	again := do("run", file, "--slots", "1").WantStderr(t, "skipping 1 trial that failed on a transient error", "continues with 1 failed trial")
 	for _, o := range []harness.Outcome{first, again} {
@@ -33,5 +35,15 @@ parameters: {x: {min: 0.0, max: 1.0}}
 	}
 	do("rerun", "s", "--failed").WantStderr(t, "skipping 1 trial")
 	do("results", "s", "--sort", "index", "--columns", "index,state,attempts", "--format", "csv").Want(t, 0).
+		WantStdout(t, "0,finished,1\n1,failed,1\n2,finished,1\n3,finished,2\n")
+}
+
+// Only the trial that the search could not replace gets a second chance.
+func TestReplacedTrialGetsNoSecondChance(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	file := harness.WriteTempFile(t, "s.yaml", rateLimitedSearch)
+	harness.RunInProcess(t, "run", file, "--slots", "1", "--home", home)
+	harness.RunInProcess(t, "results", "s", "--sort", "index", "--columns", "index,state,attempts", "--format", "csv", "--home", home).
 		WantStdout(t, "0,finished,1\n1,failed,1\n2,finished,1\n3,finished,2\n")
 }
