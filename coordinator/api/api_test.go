@@ -129,7 +129,9 @@ func TestLifeOfASweepOverTheWire(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	_, client := serve(t, storetest.NewMem())
-	st, err := client.Submit(ctx, submission("s", 2))
+	sub := submission("s", 2)
+	sub.Source = append(sub.Source, "\nretries: 0\n"...)
+	st, err := client.Submit(ctx, sub)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -150,7 +152,7 @@ func TestLifeOfASweepOverTheWire(t *testing.T) {
 	if start.Task != 0 {
 		t.Fatalf("the task ID is %v, want 0", start.Task)
 	}
-	wantSweep := []string{"name-s", "s.yaml", "/somewhere", string(submission("s", 2).Source)}
+	wantSweep := []string{"name-s", "s.yaml", "/somewhere", string(sub.Source)}
 	gotSweep := []string{start.Sweep.Name, start.Sweep.File, start.Sweep.WorkDir, string(start.Sweep.Source)}
 	if diff := cmp.Diff(wantSweep, gotSweep); diff != "" {
 		t.Errorf("sweep in Start (-want +got):\n%s", diff)
