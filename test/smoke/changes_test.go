@@ -57,8 +57,8 @@ func TestBestExportsTheValuesThatTheScriptReceived(t *testing.T) {
 func TestAHintThatTheFileFollowsBecomesARepair(t *testing.T) {
 	t.Parallel()
 	write, swath := inProject(t)
-	const file = "name: s\nmethod: grid\nmetric: {name: loss}\ncommand: [sh, DIR/t.sh, '${x}']\nparameters: {x: {values: [0, 1]}}\n"
-	// Trial 1 fails while trial 0 runs.
+	const file = "name: s\nmethod: grid\nmetric: {name: loss}\ncommand: [sh, DIR/t.sh, '${x}']\nparameters: {x: {values: [0, 1]}}\nretries: 0\n"
+	// Trial 1 fails while trial 0 runs, and stays failed until its rerun.
 	write("t.sh", `cd DIR; touch began$1
 until [ -e began0 ]; do sleep 0.05; done
 if [ $1 = 1 ] && [ ! -e refused ]; then touch refused; echo "OSError: Address already in use" >&2; exit 1; fi

@@ -8,6 +8,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -544,7 +545,7 @@ func TestReleasedPrograms(t *testing.T) {
 	for _, file := range files {
 		var commands, wanted []string
 		for command, answer := range harness.ReleasedOutputs(t, file) {
-			commands, wanted = append(commands, command), append(wanted, answer)
+			commands, wanted = append(commands, command), append(wanted, withSecondChances(command, answer))
 		}
 		asked := strings.Join(commands, "\n")
 		if said[asked] == nil {
@@ -569,6 +570,18 @@ func TestReleasedPrograms(t *testing.T) {
 			}
 		})
 	}
+}
+
+// withSecondChances applies the one intended change to a release's answer. Trials 4 and 5 of protocol.yaml crash, and the file has no
+// `retries`, so each must now have a second attempt. The trials that fail in other ways must still have one.
+func withSecondChances(command, answer string) string {
+	switch command {
+	case "results protocol --format json":
+		return regexp.MustCompile(`("index":[45],.*"attempts":)1,`).ReplaceAllString(answer, "${1}2,")
+	case "results protocol --format csv":
+		return regexp.MustCompile(`(?m)^(\w+,[45],failed,.*,)1,desk,`).ReplaceAllString(answer, "${1}2,desk,")
+	}
+	return answer
 }
 
 // programs runs command lines on a new home, one after the other.
