@@ -185,10 +185,12 @@ var moreModels = lazyregexp.New(`, \d+ more$`)
 
 // hasCopiesOfModels reports whether all models that a worker's warning calls lost have a copy.
 func (m *manifest) hasCopiesOfModels(warning, workDir string, copies []file) bool {
+	rest := warning
 	for _, f := range copies {
-		warning = m.withoutModel(warning, workDir, f)
+		rest = m.withoutModel(rest, workDir, f)
 	}
-	return !strings.Contains(warning, " was ") && (m.HasAllModels || !moreModels().MatchString(warning))
+	namesOnlyCopies := rest != warning && !strings.Contains(rest, " was ") // a warning in other words must stay
+	return namesOnlyCopies && (m.HasAllModels || !moreModels().MatchString(rest))
 }
 
 // isNamedByWorker reports whether a worker has seen a trial replace or delete a file.
