@@ -162,7 +162,7 @@ func readInPython(t *testing.T, python, home string) string {
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(t.Context(), python, "-B", "-c", "import swath, sys; print(swath.sweep('s', home=sys.argv[1]).best.params)", home)
-	cmd.Env = append(os.Environ(), "PYTHONPATH="+harness.InCheckout("python"), "PATH="+bin+":"+os.Getenv("PATH"))
+	cmd.Env = append(os.Environ(), harness.AsProgram+"=1", "PYTHONPATH="+harness.InCheckout("python"), "PATH="+bin+":"+os.Getenv("PATH"))
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
