@@ -16,7 +16,7 @@ import (
 func TestADiskThatGoesAway(t *testing.T) {
 	t.Parallel()
 	dir, home := t.TempDir(), t.TempDir()
-	for _, name := range []string{"disk", "a"} {
+	for _, name := range []string{"disk", "disk2", "a"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte("loss=1\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -25,12 +25,17 @@ func TestADiskThatGoesAway(t *testing.T) {
 		file := harness.WriteTempFile(t, name+".yaml", "method: grid\nmetric: {name: loss}\n"+parameters+"\ncommand: [sh, -c, '"+script+"', sh, '${d}', '${x}']\n")
 		return harness.RunInProcess(t, "run", file, "--home", home, "--slots", "1")
 	}
-	o := run("gone", "parameters: {d: {value: disk}, x: {min: 1, max: 60}}", "cat "+dir+"/$1 || exit 1; test $2 != 12 || rm "+dir+"/$1")
+	losesDisk := "cat " + dir + "/$1 || exit 1; test $2 != 12 || rm " + dir + "/$1"
+	o := run("waits", "parameters: {d: {value: disk2}, x: {min: 1, max: 60}}", losesDisk)
+	if !strings.Contains(o.Err, "paused: its trials still failed after it had waited for ") || !strings.Contains(o.Out, "12 finished, 1") {
+		t.Errorf("the sweep may wait, and the run says\n%s%s", o.Out, o.Err)
+	}
+	o = run("gone", "retries: 0\nparameters: {d: {value: disk}, x: {min: 1, max: 60}}", losesDisk)
 	if !strings.Contains(o.Err, "paused: its last 10 trials all failed with the same error, after others had finished: ") || !strings.Contains(o.Out, "12 finished, 1") {
 		t.Errorf("the run says\n%s%s", o.Out, o.Err)
 	}
 	// A few more may have been on their way.
-	o = run("words", "parameters: {d: {value: a}, x: {min: 1, max: 90}}", "test $2 -lt 3 && echo loss=1 || { echo Data set not found >&2; exit 1; }")
+	o = run("words", "retries: 0\nparameters: {d: {value: a}, x: {min: 1, max: 90}}", "test $2 -lt 3 && echo loss=1 || { echo Data set not found >&2; exit 1; }")
 	if !strings.Contains(o.Err, "paused: its last 30 trials all failed with the same error, after others had finished: ") || !strings.Contains(o.Out, "2 finished, 3") {
 		t.Errorf("a program says it in its own words, and the run says\n%s%s", o.Out, o.Err)
 	}

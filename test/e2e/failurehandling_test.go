@@ -45,9 +45,26 @@ func all(list []string, is string) bool {
 // A broken sweep is paused before all of its trials have failed, and resumes once a user has fixed it.
 func TestAllFailAlike(t *testing.T) {
 	t.Parallel()
+	t.Run("second chances", func(t *testing.T) {
+		t.Parallel()
+		_, watcher, _ := resumeMendedSweep(t, "")
+		watcher.Wait().Want(t, 0).WantStdout(t, "40 trials: 40 finished")
+	})
+	t.Run("no retries", func(t *testing.T) {
+		t.Parallel()
+		addr, watcher, failed := resumeMendedSweep(t, "retries: 0")
+		watcher.Wait().Want(t, 1).WantStdout(t, fmt.Sprintf("%d finished, %d failed", 40-failed, failed))
+		harness.RunInProcess(t, "rerun", "hopeless", "--failed", "--coordinator", addr).Want(t, 0)
+		harness.RunInProcess(t, "watch", "hopeless", "--coordinator", addr).Want(t, 0).WantStdout(t, "40 trials: 40 finished")
+	})
+}
+
+// resumeMendedSweep checks the pause of a broken sweep, and then mends and resumes it. failed is the number of trials before the pause.
+func resumeMendedSweep(t *testing.T, moreKeys string) (addr string, watcher *harness.Process, failed int) {
+	t.Helper()
 	file, dir := shellSweep(t, "hopeless", `if [ -e "$dir/mended" ]; then exit 0; fi
-echo "ImportError: no module named torch" >&2; exit 1`, "parameters: {x: {distribution: int_uniform, min: 1, max: 40}}")
-	_, addr := harness.StartCoordinator(t, t.TempDir())
+echo "ImportError: no module named torch" >&2; exit 1`, "parameters: {x: {distribution: int_uniform, min: 1, max: 40}}\n"+moreKeys)
+	_, addr = harness.StartCoordinator(t, t.TempDir())
 	harness.StartWorker(t, addr, "--slots", "2")
 	harness.RunInProcess(t, "submit", file, "--coordinator", addr).Want(t, 0)
 	status := func() harness.Outcome {
@@ -56,12 +73,11 @@ echo "ImportError: no module named torch" >&2; exit 1`, "parameters: {x: {distri
 	testutil.WaitUntil(t, "the sweep to be paused", func() bool { return strings.Contains(status().Out, "paused") })
 	status().WantStdout(t, "all failed with the same error: exit code 1: ImportError: no module named torch")
 	harness.RunInProcess(t, "explain", "hopeless/39", "--coordinator", addr).Want(t, 0).WantStdout(t, "the sweep is paused", "all failed with the same error")
-	watcher := harness.Start(t, "watch", "hopeless", "--coordinator", addr)
+	watcher = harness.Start(t, "watch", "hopeless", "--coordinator", addr)
 	testutil.WaitUntil(t, "the watcher to hear of it", func() bool { return strings.Contains(watcher.Stderr(), ", paused: its first") })
 	if strings.Contains(watcher.Stderr(), " left") {
 		t.Errorf("a paused sweep is said to end some time:\n%s", watcher.Stderr())
 	}
-	failed := 0
 	testutil.WaitUntil(t, "what ran then to end", func() bool {
 		states := column(t, addr, "hopeless", "state")
 		// What the worker held for later and gave back has a record, too.
@@ -76,9 +92,7 @@ echo "ImportError: no module named torch" >&2; exit 1`, "parameters: {x: {distri
 		t.Fatal(err)
 	}
 	harness.RunInProcess(t, "resume", "hopeless", "--coordinator", addr).Want(t, 0)
-	watcher.Wait().Want(t, 1).WantStdout(t, fmt.Sprintf("%d finished, %d failed", 40-failed, failed))
-	harness.RunInProcess(t, "rerun", "hopeless", "--failed", "--coordinator", addr).Want(t, 0)
-	harness.RunInProcess(t, "watch", "hopeless", "--coordinator", addr).Want(t, 0).WantStdout(t, "40 trials: 40 finished")
+	return addr, watcher, failed
 }
 
 // A worker that fails whatever it is given, and fast, neither eats the sweep nor has it paused:

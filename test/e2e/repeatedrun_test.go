@@ -19,7 +19,7 @@ import (
 func TestRepeatedRun(t *testing.T) {
 	t.Parallel()
 	const (
-		program = "echo ${2#--x=} >> ran\n[ ! -e fail$2 ] || { rm fail$2; exit 1; }\n[ ! -e wait$2 ] || sleep 60\necho loss=${2#--x=} # 1\n"
+		program = "echo ${2#--x=} >> ran\n[ ! -e fail$2 ] || exit 1\n[ ! -e wait$2 ] || sleep 60\necho loss=${2#--x=} # 1\n"
 		file    = "name: s\nprogram: t.sh\nmethod: grid\nrepeat: 1\nmetric: {name: loss}\ndata: [d]\nrun_cap: 3\nparameters: {x: {values: [1, 2, 3, 4]}}\n"
 	)
 	type edit struct{ name, old, new string }
@@ -78,8 +78,11 @@ func TestRepeatedRun(t *testing.T) {
 						t.Fatal(err)
 					}
 				case "failed":
-					put("fail--x=3", "")
+					fail := put("fail--x=3", "") // it stays until the end, so the second chance fails too
 					harness.RunInProcess(t, run...).Want(t, 1)
+					if err := os.Remove(fail); err != nil {
+						t.Fatal(err)
+					}
 				default:
 					harness.RunInProcess(t, run...).Want(t, 0)
 				}

@@ -82,8 +82,8 @@ func TestJSONLinesOfResults(t *testing.T) {
 	if failed.Index != 1 || failed.State != "failed" {
 		t.Errorf("the second row is trial %d (%s), want trial 1 (failed)", failed.Index, failed.State)
 	}
-	if failed.Attempts != 1 {
-		t.Errorf("the number of attempts is %v, want 1", failed.Attempts)
+	if failed.Attempts != 2 {
+		t.Errorf("the number of attempts is %v, want 2 with the second chance", failed.Attempts)
 	}
 	if failed.Worker == "" || failed.Metrics["loss"] == nil {
 		t.Errorf("the failed trial is %+v, want it to have a worker and a loss", failed)
@@ -156,7 +156,7 @@ func TestTrainTime(t *testing.T) {
 
 func TestRunJSONEvents(t *testing.T) {
 	t.Parallel()
-	file := harness.WriteFakeSweep(t, "events", "method: grid\nparameters: {x: {values: [0.1, 0.2, 0.3, 0.4]}, exit_code: {expr: 'x < 0.15 ? 2 : 0'}}")
+	file := harness.WriteFakeSweep(t, "events", "method: grid\nretries: 0\nparameters: {x: {values: [0.1, 0.2, 0.3, 0.4]}, exit_code: {expr: 'x < 0.15 ? 2 : 0'}}")
 	home := t.TempDir()
 	o := harness.RunInProcess(t, "run", file, "--home", home, "--json").Want(t, 1)
 	type event struct {
@@ -394,7 +394,7 @@ func TestSubmitRerunAndNames(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	file := filepath.Join(dir, "flaky.yaml")
-	text := fmt.Sprintf("method: grid\nmetric: {name: loss}\ncommand: [sh, -c, 'echo loss=$SWATH_ATTEMPT; test -e %s/mended || test $0 = --x=0', \"${args}\"]\nparameters: {x: {values: [0, 1, 2]}}\n", dir)
+	text := fmt.Sprintf("method: grid\nmetric: {name: loss}\ncommand: [sh, -c, 'echo loss=$SWATH_ATTEMPT; test -e %s/mended || test $0 = --x=0', \"${args}\"]\nparameters: {x: {values: [0, 1, 2]}}\nretries: 0\n", dir)
 	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
