@@ -28,15 +28,15 @@ func (st *SweepStatus) ExplainWait(ctx context.Context, explainNext func(context
 // DescribeSchedule says when a waiting sweep tries again, and when it gives up.
 func (o Outage) DescribeSchedule(now time.Time) string {
 	const clock = time.TimeOnly + " MST" // the reader may be in another zone than the coordinator
-	try := "a try is running or waits for a slot"
+	try := "a try is due or running"
 	if now.Before(o.NextTry) {
 		try = "the next try is at " + o.NextTry.Local().Format(clock)
 	}
-	return fmt.Sprintf("%s; without a success, the sweep pauses after %s, or ends if it has no other trials", try, o.End.Local().Format(clock))
+	return fmt.Sprintf("%s; if tries still fail after %s, the sweep pauses or ends", try, o.End.Local().Format(clock))
 }
 
 // Explain returns the error, the schedule, and how to turn waiting off.
 func (o Outage) Explain(now time.Time) string {
-	return fmt.Sprintf("trials keep crashing, so the sweep waits in case the cause passes; %s; the last error: %s; hint: `retries: 0` in the sweep file turns waiting off",
-		o.DescribeSchedule(now), o.Error)
+	return fmt.Sprintf("trials have crashed repeatedly (%s), so the sweep waits until one finishes; %s; "+
+		"hint: to retry now, resume the sweep; with `retries: 0`, a sweep never waits", o.Error, o.DescribeSchedule(now))
 }

@@ -33,8 +33,8 @@ func TestExplainWait(t *testing.T) {
 func TestScheduleOfAnOutageNamesNoPastTry(t *testing.T) {
 	next := time.Date(2026, 1, 1, 12, 0, 0, 0, time.Local)
 	o := Outage{NextTry: next, End: next.Add(time.Minute)}
-	for offset, want := range map[time.Duration]string{-time.Second: "the next try is at 12:00:00", time.Hour: "a try is running or waits"} {
-		if got := o.DescribeSchedule(next.Add(offset)); !strings.HasPrefix(got, want) || !strings.Contains(got, "pauses after 12:01:00") {
+	for offset, want := range map[time.Duration]string{-time.Second: "the next try is at 12:00:00", time.Hour: "a try is due or running"} {
+		if got := o.DescribeSchedule(next.Add(offset)); !strings.HasPrefix(got, want) || !strings.Contains(got, "fail after 12:01:00") {
 			t.Errorf("%s after the next try: got %q, want %q and the end", offset, got, want)
 		}
 	}

@@ -30,7 +30,9 @@ func (at *attempt) hasWorkDirVanished() bool {
 
 // checkWorkDir fails such an attempt before it records the missing files as edits. attributeToVanishedProject words the error.
 func (at *attempt) checkWorkDir() error {
-	if at.start.RetriesCrashes && at.hasWorkDirVanished() {
+	mayRunOtherCode := at.task.Code.Digest == "" && at.program.dir == at.agent.cfg.WorkDir
+	needsProject := at.program.dir == at.task.WorkDir || mayRunOtherCode
+	if at.start.RetriesCrashes && needsProject && at.hasProjectVanished() {
 		at.lackedProject = true
 		return exec.ErrSpec
 	}

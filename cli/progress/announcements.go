@@ -30,9 +30,10 @@ func (r *reporter) printNewMessages(p *sweeps.Progress) {
 
 // announceSecondChances says once that failed trials run again, because they may cost money.
 func (r *reporter) announceSecondChances(p *sweeps.Progress) {
-	if len(p.RetriedCrashes) > 0 && !p.Outage.IsActive() && !r.printedSecondChances {
+	isRetrying := len(p.RetriedCrashes) > 0 && p.State == sweeps.SweepRunning
+	if isRetrying && !p.Outage.IsActive() && !r.printedSecondChances {
 		r.printedSecondChances = true
-		r.a.Note("crashed trials get a second chance, in case the cause has passed; trial %d is the first", p.RetriedCrashes[0])
+		r.a.Note("crashed trials get a second chance, in case the cause has passed")
 	}
 }
 

@@ -29,7 +29,7 @@ type Options struct {
 	ExitOnPause bool
 	// FailOnPause makes such a pause a failure, even if no trial has failed.
 	FailOnPause bool
-	// StopsSweep says that an interruption stops the sweep. If the sweep waits for an outage then, its results are printed, as for a pause.
+	// StopsSweep says that an interruption stops the sweep. If the sweep is retrying crashed trials then, its results are printed, as for a pause.
 	StopsSweep bool
 	// Reconnects makes the command wait for a coordinator that has stopped. It is for a coordinator in another process, which may be restarted.
 	Reconnects bool
@@ -75,7 +75,8 @@ func (a *Follower) Follow(ctx context.Context, cl *home.Client, id string, f *sw
 	timedOut := waitCtx.Err() != nil || callTimedOut // the coordinator may notice first
 	switch {
 	case ctx.Err() != nil:
-		if opt.StopsSweep && !opt.AsJSON && last != nil && last.Outage.IsActive() {
+		retriesCrashes := last != nil && (last.Outage.IsActive() || len(last.RetriedCrashes) > 0)
+		if opt.StopsSweep && !opt.AsJSON && retriesCrashes {
 			_, _ = a.printOutcome(context.WithoutCancel(ctx), cl, last, f, view) // the results are saved anyway
 		}
 		return app.ErrInterrupted

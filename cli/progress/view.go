@@ -35,7 +35,7 @@ type view interface {
 	printResults(ctx context.Context, cl *home.Client, end *sweepOutcome) error
 }
 
-// sweepOutcome is a sweep that has ended, is paused or was interrupted during an outage, with its results.
+// sweepOutcome is a sweep that has ended, is paused or was interrupted while it retried crashes, with its results.
 type sweepOutcome struct {
 	*sweeps.Progress
 	data           *results.Dataset

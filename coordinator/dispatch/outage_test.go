@@ -157,10 +157,41 @@ func TestAWaitEndsWithoutWorkers(t *testing.T) {
 		t.Fatalf("the sweep is %s with %+v, %s after the end of its wait", sw.State, sw.Counts, l.now.Sub(end))
 	}
 	l.restartCoordinator().do(Resume{Sweep: "s"})
-	if sw := l.sweeps["s"]; sw.Failed != 0 {
-		t.Errorf("resume leaves %d trials failed", sw.Failed)
+	l.advance().want("s", sweeps.SweepFinished, sweeps.Counts{Finished: 30})
+}
+
+func TestResumeGetsPastAPause(t *testing.T) {
+	t.Parallel()
+	l := newOneGPULab(t).failWhen("ValueError", func(s Start) bool { return s.Ref.Index >= 1 && s.Ref.Index <= 3 })
+	l.submit("s", "", 8, Policy{MaxFailures: 3}).advance().want("s", sweeps.SweepPaused, sweeps.Counts{Finished: 1, Failed: 3})
+	l.do(Resume{Sweep: "s"})
+	l.advance().want("s", sweeps.SweepFinished, sweeps.Counts{Finished: 5, Failed: 3})
+}
+
+func TestResumeDuringAWaitRetriesAllCrashes(t *testing.T) {
+	t.Parallel()
+	l := newOneGPULab(t).failBetween(refusedError, 0, 10*time.Second).submit("s", "", 30, Policy{}).advanceUntil(isWaiting)
+	l.restartCoordinator().do(Resume{Sweep: "s"})
+	if sw := l.sweeps["s"]; sw.Failed != 0 || isWaiting(sw) {
+		t.Errorf("the sweep has %+v, and waits with %+v", sw.Counts, sw.Outage)
 	}
 	l.advance().want("s", sweeps.SweepFinished, sweeps.Counts{Finished: 30})
+}
+
+func TestNoSecondChanceWithoutAWorker(t *testing.T) {
+	t.Parallel()
+	l := newOneGPULab(t).failWhen("Bus error", func(s Start) bool { return s.Ref.Index == 0 }).submit("s", "", 2, Policy{})
+	l.advanceUntil(func(sw *sweeps.Sweep) bool { return sw.Failed > 0 }).do(Admit{Worker: "a"})
+	l.advance().want("s", sweeps.SweepFinished, sweeps.Counts{Finished: 1, Failed: 1})
+}
+
+func TestARetryWithAnotherErrorKeepsTheFirst(t *testing.T) {
+	t.Parallel()
+	l := newOneGPULab(t).failWhen("the real bug", func(s Start) bool { return s.Ref.Index == 0 })
+	l.failWhen("File exists", func(s Start) bool { return s.Ref.Attempt > 1 }).submit("s", "", 2, Policy{}).advance()
+	if trial := l.trials[sweeps.TrialKey{Sweep: "s"}]; trial.Attempt != 2 || trial.Outcome.Message != "the real bug (its retry failed with: File exists)" {
+		t.Errorf("the trial has %+v after %d attempts", trial.Outcome, trial.Attempt)
+	}
 }
 
 func TestCrashesGetASecondChance(t *testing.T) {

@@ -77,8 +77,12 @@ func (s *State) pauseIfFailing(now time.Time, sw *sweep, t *sweeps.Trial) {
 		s.endProvisionalPause(sw)
 	case hasFailed && reachedMaxFailures && sw.MayStartTrials():
 		s.pause(now, sw, fmt.Sprintf("%d trials have failed, and max_failures is %d. The last error: %s", sw.Counts.Failed, sw.policy.MaxFailures, t.Outcome.Message))
-	case hasFailed && s.isErrorRepeating(sw) && !s.waitForOutage(now, sw, false):
-		s.pauseForError(now, sw, t.Outcome.Message)
+	case hasFailed && s.isErrorRepeating(sw):
+		if !s.waitForOutage(now, sw, false) {
+			s.pauseForError(now, sw, t.Outcome.Message)
+		}
+	case hasFailed && sw.Outage.IsActive() && len(t.Metrics) == 0: // an outage may change its error
+		s.waitForOutage(now, sw, false)
 	}
 }
 
@@ -108,7 +112,7 @@ func (s *State) pauseForError(now time.Time, sw *sweep, message string) {
 	reason := fmt.Sprintf("its last %d trials all failed with the same error", len(r.trials))
 	switch {
 	case sw.Outage.IsActive():
-		reason = fmt.Sprintf("its trials still failed after it had waited for %s", now.Sub(sw.Outage.Since).Round(time.Second))
+		reason = fmt.Sprintf("no trial finished while it waited for %s after repeated crashes", now.Sub(sw.Outage.Since).Round(time.Second))
 	case sw.hasOnlyFailed():
 		reason = fmt.Sprintf("its first %d trials all failed with the same error", len(r.trials))
 	case hasResults:

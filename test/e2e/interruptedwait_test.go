@@ -19,8 +19,8 @@ func TestInterruptingAWaitPrintsTheResults(t *testing.T) {
 	file := harness.WriteTempFile(t, "s.yaml", "method: random\nrun_cap: 20\nmetric: {name: loss}\nparameters: {x: {min: 0.0, max: 1.0}}\ncommand: [sh, -c, '"+script+"']\n")
 	command := []string{"run", file, "--home", home, "--slots", "1", "--http", "off"}
 	run := harness.Start(t, command...)
-	testutil.WaitUntil(t, "the wait", func() bool { return strings.Contains(run.Stderr(), "trials keep crashing") })
-	harness.RunInProcess(t, "status", "s", "--json", "--home", home).Want(t, 0).WantStdout(t, `"outage":{`, `"waiting":["trials keep crashing`)
+	testutil.WaitUntil(t, "the wait", func() bool { return strings.Contains(run.Stderr(), "trials have crashed repeatedly") })
+	harness.RunInProcess(t, "status", "s", "--json", "--home", home).Want(t, 0).WantStdout(t, `"outage":{`, `"waiting":["trials have crashed repeatedly`)
 	run.Signal(os.Interrupt)
 	run.Wait().Want(t, 130).WantStdout(t, "Connection refused", "best trial: 0").WantStderr(t, "repeat the command")
 

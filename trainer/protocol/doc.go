@@ -147,7 +147,7 @@
 //	0               Success.
 //	10, 11, 20, 30  Success if the output has a SAT solver's verdict, such as `s SATISFIABLE`. Otherwise a failure.
 //	64              The parameters are invalid. The trial fails, and is not retried.
-//	other           Failure. The trial is retried if the sweep file allows it.
+//	other           Failure. The trial may be retried; see the key retries.
 //
 // An `end` line overrides the exit code, but cannot turn a nonzero exit code into success.
 //

@@ -1,0 +1,52 @@
+//go:build unix
+
+package smoke_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"swath/test/harness"
+)
+
+// runCrashingGrid runs two trials of a shell script, of which the second must end as failed.
+func runCrashingGrid(t *testing.T, script string) (swath func(args ...string) harness.Outcome) {
+	t.Helper()
+	home := t.TempDir()
+	swath = func(args ...string) harness.Outcome { return harness.RunInProcess(t, append(args, "--home", home)...) }
+	file := harness.WriteTempFile(t, "s.yaml", "name: s\nmethod: grid\nmetric: {name: loss}\nparameters: {x: {values: [0, 1]}}\n"+
+		"command:\n- sh\n- -c\n- |"+script)
+	swath("run", file, "--slots", "1").Want(t, 1)
+	return swath
+}
+
+func TestASecondChanceThatSkipsTheCrashIsNoSuccess(t *testing.T) {
+	t.Parallel()
+	swath := runCrashingGrid(t, `
+  test -e "$SWATH_CHECKPOINT_DIR/state" && exit 0
+  echo done > "$SWATH_CHECKPOINT_DIR/state"
+  echo '{"step": 1, "metrics": {"loss": 0.5}, "checkpoint": "state"}' >> "$SWATH_REPORT"
+  test $SWATH_INDEX = 0 || { echo "AssertionError: validation data leaked" >&2; exit 1; }
+`)
+	swath("results", "s", "--columns", "index,state,attempts,error", "--format", "csv").WantStdout(t, "1,failed,2,", "validation data leaked")
+}
+
+func TestASecondChanceKeepsTheFilesOfTheCrashedRun(t *testing.T) {
+	t.Parallel()
+	swath := runCrashingGrid(t, `
+  echo "attempt $SWATH_ATTEMPT" | tee "$SWATH_CHECKPOINT_DIR/model" > "$SWATH_ARTIFACT_DIR/table"
+  echo '{"checkpoint": "model", "step": 1}' >> "$SWATH_REPORT"
+  test $SWATH_ATTEMPT = 1 || { echo "OSError: no license" >&2; exit 1; }
+  echo loss=0.5
+  test $SWATH_INDEX = 0 || { echo "RuntimeError: the plot failed" >&2; exit 1; }
+`)
+	swath("results", "s", "--columns", "index,state,attempts,loss,error", "--format", "csv").WantStdout(t, "1,failed,2,0.5,", "the plot failed", "no license")
+	out := t.TempDir()
+	swath("artifacts", "get", "s/1", "--out", out).Want(t, 0)
+	for _, name := range []string{"replaced/1/checkpoint/model", "replaced/1/table"} {
+		if text, err := os.ReadFile(filepath.Join(out, name)); string(text) != "attempt 1\n" {
+			t.Errorf("%s has %q; error %v", name, text, err)
+		}
+	}
+}
