@@ -47,20 +47,20 @@ func TestAllFailAlike(t *testing.T) {
 	t.Parallel()
 	t.Run("second chances", func(t *testing.T) {
 		t.Parallel()
-		_, watcher, _ := resumeMendedSweep(t, "")
+		_, watcher, _ := resumeFixedSweep(t, "")
 		watcher.Wait().Want(t, 0).WantStdout(t, "40 trials: 40 finished")
 	})
 	t.Run("no retries", func(t *testing.T) {
 		t.Parallel()
-		addr, watcher, failed := resumeMendedSweep(t, "retries: 0")
+		addr, watcher, failed := resumeFixedSweep(t, "retries: 0")
 		watcher.Wait().Want(t, 1).WantStdout(t, fmt.Sprintf("%d finished, %d failed", 40-failed, failed))
 		harness.RunInProcess(t, "rerun", "hopeless", "--failed", "--coordinator", addr).Want(t, 0)
 		harness.RunInProcess(t, "watch", "hopeless", "--coordinator", addr).Want(t, 0).WantStdout(t, "40 trials: 40 finished")
 	})
 }
 
-// resumeMendedSweep checks the pause of a broken sweep, and then mends and resumes it. failed is the number of trials before the pause.
-func resumeMendedSweep(t *testing.T, moreKeys string) (addr string, watcher *harness.Process, failed int) {
+// resumeFixedSweep checks the pause of a broken sweep, and then fixes and resumes it. failed is the number of trials before the pause.
+func resumeFixedSweep(t *testing.T, moreKeys string) (addr string, watcher *harness.Process, failed int) {
 	t.Helper()
 	file, dir := shellSweep(t, "hopeless", `if [ -e "$dir/mended" ]; then exit 0; fi
 echo "ImportError: no module named torch" >&2; exit 1`, "parameters: {x: {distribution: int_uniform, min: 1, max: 40}}\n"+moreKeys)
