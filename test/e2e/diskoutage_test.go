@@ -27,7 +27,7 @@ func TestADiskThatGoesAway(t *testing.T) {
 	}
 	losesDisk := "cat " + dir + "/$1 || exit 1; test $2 != 12 || rm " + dir + "/$1"
 	o := run("waits", "parameters: {d: {value: disk2}, x: {min: 1, max: 60}}", losesDisk)
-	if !strings.Contains(o.Err, "paused: its trials still failed after it had waited for ") || !strings.Contains(o.Out, "12 finished, 1") {
+	if !strings.Contains(o.Err, "paused: no trial finished while it waited for ") || !strings.Contains(o.Out, "12 finished, 1") {
 		t.Errorf("the sweep may wait, and the run says\n%s%s", o.Out, o.Err)
 	}
 	o = run("gone", "retries: 0\nparameters: {d: {value: disk}, x: {min: 1, max: 60}}", losesDisk)
