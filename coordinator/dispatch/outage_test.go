@@ -189,7 +189,7 @@ func TestARetryWithAnotherErrorKeepsTheFirst(t *testing.T) {
 	t.Parallel()
 	l := newOneGPULab(t).failWhen("the real bug", func(s Start) bool { return s.Ref.Index == 0 })
 	l.failWhen("File exists", func(s Start) bool { return s.Ref.Attempt > 1 }).submit("s", "", 2, Policy{}).advance()
-	if trial := l.trials[sweeps.TrialKey{Sweep: "s"}]; trial.Attempt != 2 || trial.Outcome.Message != "the real bug (its retry failed with: File exists)" {
+	if trial := l.trials[sweeps.TrialKey{Sweep: "s"}]; trial.Attempt != 2 || trial.Outcome.Message != "the real bug (in attempt 1; its retry failed with: File exists)" {
 		t.Errorf("the trial has %+v after %d attempts", trial.Outcome, trial.Attempt)
 	}
 }

@@ -10,8 +10,8 @@ import (
 
 // credentialName leaves out names that results also have, such as next_token.json, password_strength.csv and answer_key.csv.
 var credentialName = lazyregexp.New(`(?i)(secret|api|access|private|root)[_-]?keys?($|[._-])|(passwords|secrets|credentials)[._-]|token(\.txt)?$|` +
-	`(passw(or)?d|secret|credentials?|service[_-]?account|(^|hf|api|access|auth)[_-]?token)(\.\w+)?$|` +
-	`^(id_(rsa|dsa|ecdsa|ed25519)|client_secret|kaggle\.json|kubeconfig|_netrc|secrets$)|\.(pem|key|p12|pfx|ppk|jks|keytab|kdbx|ovpn|env)$`)
+	`(passw(or)?ds?|secrets?|credentials?|service[_-]?account|(^|hf|huggingface|github|wandb|api|access|auth)[_-]?token)(\.\w+)?$|` +
+	`^(id_(rsa|dsa|ecdsa|ed25519)|client_secret|kaggle\.json|kubeconfig|_netrc)|\.(pem|key|p12|pfx|ppk|jks|keytab|kdbx|ovpn|env)$`)
 
 // LooksLikeCredentials reports whether a file is small, and either is named like a key or a password, or has a private key.
 func LooksLikeCredentials(path string) bool {
