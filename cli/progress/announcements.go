@@ -30,7 +30,7 @@ func (r *reporter) printNewMessages(p *sweeps.Progress) {
 
 // announceSecondChances says once that failed trials run again, because they may cost money.
 func (r *reporter) announceSecondChances(p *sweeps.Progress) {
-	isRetrying := len(p.RetriedCrashes) > 0 && p.State == sweeps.SweepRunning
+	isRetrying := len(p.RetriedCrashes) > 0 && p.State != sweeps.SweepPaused
 	if isRetrying && !p.Outage.IsActive() && !r.printedSecondChances {
 		r.printedSecondChances = true
 		r.a.Note("crashed trials get a second chance, in case the cause has passed")

@@ -42,7 +42,7 @@ func skipOwnCheckpoints(t *sweeps.Trial) {
 // attempt falls back to an earlier checkpoint, or to the beginning.
 func (s *State) recordResumeResult(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) (fallsBack bool) {
 	s.recordWarnings(sw, t, out)
-	crashed := out.Class == sweeps.ClassExit || out.Class == sweeps.ClassSignal
+	crashed := out.IsCrash()
 	stalled := crashed && out.Resumption != nil && out.Resumption.Stalled
 	saved := len(t.Checkpoints) > 0 && t.Checkpoints[0].Attempt == t.Attempt
 	if stalled && !saved && out.Resumption.Local { // the worker does not use that directory again

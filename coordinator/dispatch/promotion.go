@@ -20,7 +20,7 @@ func (s *State) voidPromotionIfNotResumed(sw *sweep, t *sweeps.Trial, out sweeps
 	if t.Lineage == nil || r == nil {
 		return out, false
 	}
-	stalled := r.Stalled && !r.Local && (out.Class == sweeps.ClassExit || out.Class == sweeps.ClassSignal)
+	stalled := r.Stalled && !r.Local && out.IsCrash()
 	if t.Lineage.Resume == sweeps.ResumeFailed && stalled { // the checkpoint was not to blame
 		s.withdrawWarning(sw, t, sweeps.WarnFromScratch)
 	}

@@ -17,7 +17,7 @@ func runCrashingGrid(t *testing.T, script string) (swath func(args ...string) ha
 	swath = func(args ...string) harness.Outcome { return harness.RunInProcess(t, append(args, "--home", home)...) }
 	file := harness.WriteTempFile(t, "s.yaml", "name: s\nmethod: grid\nmetric: {name: loss}\nparameters: {x: {values: [0, 1]}}\n"+
 		"command:\n- sh\n- -c\n- |"+script)
-	swath("run", file, "--slots", "1").Want(t, 1)
+	swath("run", file, "--slots", "1").Want(t, 1).WantStderr(t, "second chance")
 	return swath
 }
 

@@ -128,7 +128,7 @@ func (at *Attempt) Resumption(out sweeps.Outcome, read exec.Position) *sweeps.Re
 		return nil
 	}
 	var r restoreRecord
-	crashed := out.Class == sweeps.ClassExit || out.Class == sweeps.ClassSignal
+	crashed := out.IsCrash()
 	if crashed || read.Report.Offset > 0 {
 		r = at.readRestoreRecord()
 	}
