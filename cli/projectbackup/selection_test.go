@@ -126,3 +126,13 @@ func TestADirectoryThatWasMissedIsNamed(t *testing.T) {
 		t.Errorf("the missed directories are %v", gaps.Dirs)
 	}
 }
+
+func TestAnEmptyBackupCreatesNoHome(t *testing.T) {
+	f := newFixture(t)
+	home := filepath.Join(t.TempDir(), "home")
+	f.Store = Open(home)
+	f.take("s1")
+	if _, err := os.Stat(home); err == nil {
+		t.Error("the home exists")
+	}
+}

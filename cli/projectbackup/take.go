@@ -17,10 +17,13 @@ func (s Store) Take(ctx context.Context, id sweeps.SweepID, p Project, isActive 
 	m := manifest{Sweep: id, Root: p.root(), Machine: fileio.MachineName(), Project: p, StartTime: time.Now()}
 	candidates, gaps := p.findCandidates(m.Root, filepath.Dir(s.dir))
 	m.HasAllModels = len(gaps.Models) == 0
-	copies, err := s.create(ctx, m, candidates, isActive)
 	if len(candidates) == 0 {
-		return gaps, nil // only a renewal would have needed the manifest
+		if fileio.IsDir(filepath.Dir(s.dir)) { // only a renewal needs the manifest, which is no reason to create a home
+			_, _ = s.create(ctx, m, nil, isActive)
+		}
+		return gaps, nil
 	}
+	copies, err := s.create(ctx, m, candidates, isActive)
 	isCopied := map[file]bool{}
 	for _, f := range copies {
 		isCopied[f] = true
