@@ -21,7 +21,7 @@ func TestASearchOutlastsOutages(t *testing.T) {
 	const firstCheck = "if args.lr <= 0:"
 	laptop.write("project/train.py", strings.Replace(laptop.read("project/train.py"), firstCheck, refuseConnections+firstCheck, 1))
 	failFrom := func(index int) { laptop.write("outage-at", strconv.Itoa(index)) }
-	const announcement = "the sweep waits in case the cause passes"
+	const announcement = "so the sweep waits until one finishes"
 	const isWaiting = `swath status lr-search --json | grep -q '"next_try"'`
 
 	failFrom(4)
