@@ -67,7 +67,8 @@ func accounts(t *testing.T) (anna, ben account) {
 // start starts swath in the account's directory.
 func (a account) start(args ...string) *harness.Process {
 	a.t.Helper()
-	cmd := exec.Command("env", append([]string{"HOME=" + a.dir, "ANNAS_KEY=sk-" + strconv.Itoa(a.id), a.self}, args...)...)
+	ownHome := "SWATH_HOME=" + filepath.Join(a.dir, "default-home") // another test's backup may create the harness's, which is private
+	cmd := exec.Command("env", append([]string{"HOME=" + a.dir, ownHome, "ANNAS_KEY=sk-" + strconv.Itoa(a.id), a.self}, args...)...)
 	cmd.Dir = a.dir
 	cmd.SysProcAttr = a.credential()
 	return harness.StartCommand(a.t, cmd, args)
