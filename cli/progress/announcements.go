@@ -11,13 +11,13 @@ import (
 )
 
 // printNewMessages prints where the objective is read from, the errors of trials and the sweep's warnings, when they are new. It must precede
-// consumeEndedTrials.
-func (r *reporter) printNewMessages(p *sweeps.Progress) {
+// consumeEndedTrials. Errors and warnings end with timeSuffix.
+func (r *reporter) printNewMessages(p *sweeps.Progress, timeSuffix string) {
 	if s := p.ReadFrom; s != nil && r.f.Spec.Trainer == "" { // a built-in trainer cannot be misread
 		r.printMetricSource(s)
 	}
 	for _, line := range r.errors.newErrorLines(p, console.Now()) {
-		r.a.Note("%s", line)
+		r.a.Note("%s%s", line, timeSuffix)
 	}
 	if p.Outage.IsActive() && !r.printedOutage {
 		r.printedOutage = true
@@ -25,7 +25,7 @@ func (r *reporter) printNewMessages(p *sweeps.Progress) {
 	}
 	r.announceSecondChances(p)
 	r.printUrgentAdvice(p.AllWarnings)
-	r.printNewWarnings(Warnings(&p.SweepStatus))
+	r.printNewWarnings(Warnings(&p.SweepStatus), timeSuffix)
 }
 
 // announceSecondChances says once that failed trials run again, because they may cost money.

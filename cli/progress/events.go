@@ -62,7 +62,7 @@ func (v *jsonView) update(p *sweeps.Progress) error {
 	}
 	v.consumeEndedTrials(p)
 	v.announceSecondChances(p)
-	v.printNewWarnings(Warnings(&p.SweepStatus))
+	v.printNewWarnings(Warnings(&p.SweepStatus), "")
 	return v.emitProgress(p, time.Second)
 }
 
@@ -150,7 +150,7 @@ func (v *jsonView) noteConnection(format string, args ...any) {
 func (v *jsonView) close() {}
 
 func (v *jsonView) printResults(_ context.Context, _ *home.Client, end *sweepOutcome) error {
-	v.printNewWarnings(end.warnings(v.f.Spec))
+	v.printNewWarnings(end.warnings(v.f.Spec), "")
 	v.emitWarnings(end.Progress)
 	best := end.ranking(v.f.Spec).Summary(end.rows)
 	sweep := apijson.FromSweep(&end.SweepStatus)

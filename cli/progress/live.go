@@ -53,7 +53,7 @@ func (v *liveView) waitLines(p *sweeps.Progress, at time.Time, width int) (lines
 }
 
 func (v *liveView) update(p *sweeps.Progress) error {
-	v.printNewMessages(p)
+	v.printNewMessages(p, "")
 	v.consumeEndedTrials(p)
 	at := console.Now()
 	width, height, _ := console.TerminalSize(v.out)

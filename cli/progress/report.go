@@ -61,7 +61,7 @@ func (r *reporter) printResults(ctx context.Context, cl *home.Client, end *sweep
 		delete(r.printedWarnings, warningKey(w)) // the GPU needs repair, and the results show no trace of it
 	}
 	r.printUrgentAdvice(end.AllWarnings)
-	r.printNewWarnings(end.warnings(file).WithoutKind(sweeps.WarnReplacedFiles)) // that note follows the results
+	r.printNewWarnings(end.warnings(file).WithoutKind(sweeps.WarnReplacedFiles), "") // that note follows the results
 	r.a.suggestPreloadedImports(ctx, cl, end.Progress, r.f)
 	if end.ReusedTrials > 0 {
 		r.a.Note("%s reused the results of identical trials in other sweeps", console.TrialCount(end.ReusedTrials))

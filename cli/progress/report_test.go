@@ -21,7 +21,7 @@ func TestEachWarningIsPrintedOnce(t *testing.T) {
 	p := &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{Name: "s"}}}
 	for _, trial := range []int64{0, 0, 1} {
 		p.AllWarnings = sweeps.RemarkHint("it failed; hint: fix it").Warnings(trial)
-		r.printNewMessages(p)
+		r.printNewMessages(p, "")
 	}
 	if want := "warning: trial 0: it failed\nhint: fix it\n"; stderr.String() != want {
 		t.Errorf("printed %q, want %q", &stderr, want)

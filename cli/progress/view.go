@@ -184,16 +184,20 @@ func (r *reporter) hasSeenWholeSweep(sw *sweeps.Sweep) bool { return sw.Created.
 // logView prints a line of progress at intervals.
 type logView struct {
 	reporter
-	lastPrintTime  time.Time
-	counts         sweeps.Counts     // in the last line
-	lastChangeTime time.Time         // when a line last had other counts
-	state          sweeps.SweepState // in the last update
+	lastPrintTime time.Time
+	counts        sweeps.Counts     // in the last line
+	state         sweeps.SweepState // in the last update
 }
 
 func (v *logView) update(p *sweeps.Progress) error {
-	v.printNewMessages(p)
-	v.consumeEndedTrials(p)
 	at := console.Now()
+	v.printNewMessages(p, " (at "+at.Format(time.TimeOnly)+")")
+	v.consumeEndedTrials(p)
+	v.printLineIfDue(p, at)
+	return nil
+}
+
+func (v *logView) printLineIfDue(p *sweeps.Progress, at time.Time) {
 	before := v.state
 	v.state = p.State
 	if before == "" && v.hasSeenWholeSweep(p.Sweep) {
@@ -203,12 +207,9 @@ func (v *logView) update(p *sweeps.Progress) error {
 	wasPaused := before == sweeps.SweepPaused
 	isDue := at.Sub(v.lastPrintTime) >= v.interval(p, at) || paused != wasPaused
 	if p.State.Terminal() || !isDue {
-		return nil
+		return
 	}
-	v.lastPrintTime = at
-	if p.Counts != v.counts || v.lastChangeTime.IsZero() {
-		v.counts, v.lastChangeTime = p.Counts, at
-	}
+	v.lastPrintTime, v.counts = at, p.Counts
 	line := v.progressLine(p, at)
 	if best := v.bestSoFar().String(); best != "" && !p.MayBe.WithholdWinner() {
 		line += ", best " + best
@@ -222,7 +223,6 @@ func (v *logView) update(p *sweeps.Progress) error {
 		line += ", " + describeOutage(p.Outage, at)
 	}
 	v.a.Note("%s %s: %s", at.Format(time.TimeOnly), p.Name, line)
-	return nil
 }
 
 func describeOutage(o sweeps.Outage, at time.Time) string {
@@ -235,13 +235,15 @@ func pauseReason(p *sweeps.Progress) string {
 	return reason
 }
 
-// interval returns the time between two lines. It grows while no trial ends, so that hours of training do not bury the warnings.
+// interval returns the time between two lines. It is short only while the user is likely to watch, so that a night does not bury the warnings.
 func (v *logView) interval(p *sweeps.Progress, at time.Time) time.Duration {
-	const longest = 5 * time.Minute
-	if p.Counts != v.counts || v.lastChangeTime.IsZero() {
+	switch {
+	case at.Sub(v.a.StartTime) <= 10*time.Minute:
 		return console.LogInterval
+	case p.Counts != v.counts:
+		return time.Minute
 	}
-	return min(max(at.Sub(v.lastChangeTime)/5, console.LogInterval), longest)
+	return 5 * time.Minute
 }
 
 func (v *logView) refresh(p *sweeps.Progress) error { return v.update(p) }

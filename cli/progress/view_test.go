@@ -2,6 +2,7 @@ package progress
 
 import (
 	"bytes"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -20,14 +21,37 @@ func TestLogOfALongTrial(t *testing.T) {
 	if err := v.update(p); err != nil || !strings.Contains(stderr.String(), "trial 0 is at loss 0.25") {
 		t.Fatalf("printed %q (%v), want the running trial's last value", &stderr, err)
 	}
-	for quiet, want := range map[time.Duration]time.Duration{time.Second: 10 * time.Second, 5 * time.Minute: time.Minute, time.Hour: 5 * time.Minute} {
-		if got := v.interval(p, v.lastPrintTime.Add(quiet)); got != want {
-			t.Errorf("after %s without an ended trial, the interval is %s, want %s", quiet, got, want)
+}
+
+func TestLengthOfANightsLog(t *testing.T) {
+	for trialTime, want := range map[time.Duration]int{30 * time.Second: 530, 5 * time.Minute: 154, time.Hour: 154} {
+		var stderr bytes.Buffer
+		v := logView{reporter: reporter{a: NewFollower(app.New("", nil, nil, &stderr)), f: testFile(t, "")}}
+		p := &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{Name: "s", State: sweeps.SweepRunning}}}
+		for elapsed := time.Duration(0); elapsed < 8*time.Hour; elapsed += time.Second {
+			p.Counts.Finished = int64(elapsed / trialTime)
+			v.printLineIfDue(p, v.a.StartTime.Add(elapsed))
+		}
+		if got := strings.Count(stderr.String(), "\n"); got != want {
+			t.Errorf("with trials of %s, eight hours have %d lines, want %d", trialTime, got, want)
 		}
 	}
-	p.Counts.Finished++
-	if got := v.interval(p, v.lastPrintTime.Add(time.Hour)); got != 10*time.Second {
-		t.Errorf("after a trial ended, the interval is %s", got)
+}
+
+func TestFailuresAndWarningsInALogEndWithTheirTime(t *testing.T) {
+	var stderr bytes.Buffer
+	v := logView{reporter: reporter{a: NewFollower(app.New("", nil, nil, &stderr)), f: testFile(t, "")}}
+	p := &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{Name: "s", State: sweeps.SweepRunning}}}
+	p.EndedTrials = []*sweeps.Trial{{State: sweeps.TrialFailed, Outcome: sweeps.Outcome{Class: sweeps.ClassExit, Message: "no data"}}}
+	p.AllWarnings = sweeps.RemarkHint("it is odd; hint: fix it").Warnings(1)
+	p.AllWarnings[0].Others = []int64{2}
+	if err := v.update(p); err != nil {
+		t.Fatal(err)
+	}
+	got := regexp.MustCompile(`\d\d:\d\d:\d\d`).ReplaceAllString(stderr.String(), "TIME")
+	const want = "trial 0 failed: no data (at TIME)\nwarning: trial 1: it is odd (and similarly 1 other trial) (at TIME)\nhint: fix it\n"
+	if !strings.HasPrefix(got, want) {
+		t.Errorf("printed %q, want %q first", got, want)
 	}
 }
 

@@ -102,14 +102,15 @@ func warningKey(w sweeps.Warning) string {
 	return string(w.Kind) + " " + w.Problem
 }
 
-// printNewWarnings prints the warnings that have not been printed yet.
-func (r *reporter) printNewWarnings(list sweeps.Warnings) {
+// printNewWarnings prints the warnings that have not been printed yet. timeSuffix follows the problem, because a hint may end with a command.
+func (r *reporter) printNewWarnings(list sweeps.Warnings, timeSuffix string) {
 	if r.printedWarnings == nil {
 		r.printedWarnings = map[string]bool{}
 	}
 	for _, w := range list {
 		if key := warningKey(w); !r.printedWarnings[key] {
 			r.printedWarnings[key] = true
+			w.Problem, w.Trial = w.Message()+timeSuffix, sweeps.WholeSweep // the message names the trials
 			r.a.PrintWarning("", r.withoutRepeatedRemedy(w))
 		}
 	}
