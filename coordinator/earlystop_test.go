@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"math"
 	"testing"
 
 	"swath/sweeps"
@@ -39,6 +40,24 @@ func TestValuesThatCountForEarlyStopping(t *testing.T) {
 		enough, _ := e.reachesTarget(c.points)
 		if stop := e.feedPruner(0, c.points); e.pruner.ValueCount(0) != c.counted || (stop != "") != c.stop || enough != c.enough {
 			t.Errorf("%s: %d values count, the reason to stop is %q, and the target is reached: %t", c.name, e.pruner.ValueCount(0), stop, enough)
+		}
+	}
+}
+
+func TestOnlyNewSweepsStopDivergedTrialsWithoutAGuard(t *testing.T) {
+	for _, isOldSweep := range []bool{false, true} {
+		e := stopperOf()
+		e.isOldSweep = isOldSweep
+		e.beginCurve(&sweeps.Trial{TrialKey: sweeps.TrialKey{Index: 1}}, &judgedCurve{})
+		var healthy, diverged []sweeps.Point
+		for step := range int64(9) {
+			healthy = append(healthy, sweeps.Point{Metric: "loss", Step: step + 1, Value: 0.5})
+			diverged = append(diverged, sweeps.Point{Metric: "loss", Step: step + 1, Value: math.NaN()})
+		}
+		e.feedPruner(0, healthy)
+		e.pruner.End(0, true)
+		if stop := e.feedPruner(1, diverged[:5]); (stop == "") != isOldSweep {
+			t.Errorf("old sweep %v: the reason to stop is %q", isOldSweep, stop)
 		}
 	}
 }

@@ -44,10 +44,10 @@ func TestOnlyRivalsStopATrial(t *testing.T) {
 			p := NewPruner(rule)
 			p.criteria = c.criteria
 			want := c.stopped
-			if p.guard != nil && want == 1 {
+			if p.isGuarded && want == 1 {
 				want = 2 // a pace needs two values
 			}
-			if p.guard != nil && c.name == "a dominated curve" {
+			if p.isGuarded && c.name == "a dominated curve" {
 				want = 0 // it may still catch up in the other objective
 			}
 			run := func(trial int64, loss float64, s side) (stopped int64) {

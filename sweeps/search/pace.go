@@ -73,10 +73,11 @@ func (p *Pruner) judgePace(t *trialCurve) Verdict {
 		p.describePosition(t, at), subject, cost(best.value()), cost(projected.value()), cost(needed), rival, leader.complete[0].index, when)
 }
 
-// judgeDivergence stops a guarded trial if the second half of its curve so far has no finite value. Some scripts print NaN between their
-// validations, so that gap must also be longer than any of the best complete trial.
+// judgeDivergence stops a trial if the second half of its curve so far has no finite value. Some scripts print NaN during a warm-up or between
+// their validations, so that gap must also be longer than any of the best complete trial.
 func (p *Pruner) judgeDivergence(t *trialCurve) Verdict {
-	if p.guard == nil || len(p.guard.leaders) == 0 || p.HasProbablyFinished(t.index) {
+	isSpared := t.MayDiverge && !p.isGuarded
+	if isSpared || len(p.guard.leaders) == 0 || p.HasProbablyFinished(t.index) {
 		return Verdict{}
 	}
 	leader := p.guard.leaders[0].complete[0]

@@ -20,7 +20,8 @@ type Pruner struct {
 	rule         Rule
 	bands        []int // of a Hyperband rule
 	ignoresSteps bool  // the rule is W&B's, which ignores steps
-	guard        *guard
+	isGuarded    bool
+	guard        guard // even without isGuarded, because divergence is judged by its leader
 	// criteria decide which trials may stop a trial; see competitors.go.
 	criteria Criteria
 	trials   map[int64]*trialCurve
@@ -59,6 +60,9 @@ type TrialInfo struct {
 	Configuration string           // equal for trials that differ only in their seed or fold
 	Problem       string           // equal for trials that may be compared; see [Pruners]
 	Reruns        int              // how often a user has replaced its result
+	// MayDiverge says that only a guarded rule stops it for divergence.
+	// Compatibility: needed for releases up to 583e855c.
+	MayDiverge bool
 }
 
 // trialCurve is a pruner's state for one trial.
@@ -87,7 +91,7 @@ type trialCurve struct {
 	averagedValues []float64
 
 	ended bool
-	seeds *seedGroup // nil without a guard
+	seeds *seedGroup
 	// storedDecisions is what was decided about the trial before its values were restored.
 	storedDecisions sweeps.Pruning
 }
@@ -95,17 +99,14 @@ type trialCurve struct {
 // NewPruner returns a pruner that applies a rule.
 func NewPruner(rule Rule) *Pruner {
 	p := &Pruner{rule: rule, trials: map[int64]*trialCurve{}, valueCache: map[position][]float64{}}
-	guarded := false
+	p.guard = guard{configurations: map[string]*seedGroup{}, lastStepByCurve: map[int]float64{}}
 	switch r := rule.(type) {
 	case Hyperband:
 		p.bands = r.Bands()
 		p.ignoresSteps = !r.ASHA
-		guarded = r.Guard
+		p.isGuarded = r.Guard
 	case Median:
-		guarded = r.Guard
-	}
-	if guarded {
-		p.guard = &guard{configurations: map[string]*seedGroup{}, lastStepByCurve: map[int]float64{}}
+		p.isGuarded = r.Guard
 	}
 	return p
 }
@@ -115,9 +116,7 @@ func (p *Pruner) Begin(trial int64, e TrialInfo) {
 	p.Drop(trial)
 	t := &trialCurve{TrialInfo: e, index: trial}
 	p.trials[trial] = t
-	if p.guard != nil {
-		p.guard.add(t)
-	}
+	p.guard.add(t)
 }
 
 // Drop removes a trial and its values.
@@ -130,9 +129,7 @@ func (p *Pruner) Drop(trial int64) {
 	if t.latest.n > 0 {
 		p.clearValueCache()
 	}
-	if p.guard != nil {
-		p.guard.remove(t)
-	}
+	p.guard.remove(t)
 }
 
 // End records that a trial has ended. It is complete if it succeeded without being stopped.
@@ -150,16 +147,14 @@ func (p *Pruner) End(trial int64, complete bool) {
 	if p.lengths.reportsOncePerEpoch() != before {
 		p.clearValueCache()
 	}
-	if p.guard != nil {
-		p.guard.addComplete(t)
-	}
+	p.guard.addComplete(t)
 }
 
 // RestoreDecisions gives a trial that has just begun the decisions that were made about it earlier, by this pruner or another one. They
 // depend on the order in which trials reported, so they cannot be derived from the restored values.
 func (p *Pruner) RestoreDecisions(trial int64, decided sweeps.Pruning) {
 	t := p.trials[trial]
-	if t != nil && p.guard != nil {
+	if t != nil && p.isGuarded {
 		t.storedDecisions = decided
 	}
 }
@@ -169,7 +164,7 @@ func (p *Pruner) RestoreDecisions(trial int64, decided sweeps.Pruning) {
 func (p *Pruner) RestoreValue(trial int64, point sweeps.Point) {
 	t := p.trials[trial]
 	isNewFiniteValue := p.recordPoint(t, point)
-	if isNewFiniteValue && p.guard != nil {
+	if isNewFiniteValue && p.isGuarded {
 		p.restoreStop(t)
 	}
 }
@@ -185,7 +180,7 @@ func (p *Pruner) Report(trial int64, point sweeps.Point) Verdict {
 	if !isNewFiniteValue {
 		return p.judgeDivergence(t)
 	}
-	if p.guard != nil {
+	if p.isGuarded {
 		return p.judgeGuarded(t)
 	}
 	if v := p.rule.judge(p, t); v.Stop && !p.HasProbablyFinished(trial) {
@@ -378,7 +373,5 @@ func (p *Pruner) valuesAt(at position) []float64 {
 func (p *Pruner) clearValueCache() {
 	clear(p.valueCache)
 	p.cachedPositions = nil
-	if p.guard != nil {
-		clear(p.guard.lastStepByCurve) // the measure of progress may have changed
-	}
+	clear(p.guard.lastStepByCurve) // the measure of progress may have changed
 }

@@ -1,0 +1,58 @@
+package search
+
+import (
+	"math"
+	"testing"
+
+	"swath/sweeps"
+)
+
+// withGap returns 20 falling values, of which those from first to last are replaced.
+func withGap(first, last int, value float64) []sweeps.Point {
+	curve := sampled(20, func(share float64) float64 { return 2 - share })
+	for i := first; i <= last; i++ {
+		curve[i-1].Value = value
+	}
+	return curve
+}
+
+func TestEveryRuleStopsADivergedTrial(t *testing.T) {
+	rules := []Rule{
+		Hyperband{MinIter: 3, Eta: 3}, Hyperband{ASHA: true, MinIter: 3, Eta: 3}, Median{MinIter: 3, MinTrials: 1},
+		Threshold{Limit: 5, MinIter: 3}, Plateau{Patience: 2}, Median{MinIter: 3, MinTrials: 1, Guard: true},
+	}
+	nan, healthy := math.NaN(), withGap(1, 0, 0)
+	for _, rule := range rules {
+		oldSweep := ""
+		if rule == rules[len(rules)-1] {
+			oldSweep = "its last 3 of 4 values are NaN or infinite"
+		}
+		for name, c := range map[string]struct {
+			complete, curve []sweeps.Point
+			info            TrialInfo
+			want            string
+		}{
+			"NaN":                    {healthy, withGap(2, 20, nan), TrialInfo{}, "its last 3 of 4 values are NaN or infinite"},
+			"infinity":               {healthy, withGap(7, 20, math.Inf(1)), TrialInfo{}, "its last 6 of 12 values are NaN or infinite"},
+			"a warm-up":              {withGap(1, 6, nan), withGap(1, 6, nan), TrialInfo{}, ""},
+			"the first warm-up":      {nil, withGap(1, 6, nan), TrialInfo{}, ""},
+			"a warm-up without end":  {withGap(1, 6, nan), withGap(1, 20, nan), TrialInfo{}, "its last 13 of 13 values are NaN or infinite"},
+			"an exempt trial":        {healthy, withGap(2, 20, nan), TrialInfo{Exempt: true}, ""},
+			"a sweep of the release": {healthy, withGap(2, 20, nan), TrialInfo{MayDiverge: true}, oldSweep},
+		} {
+			p := NewPruner(rule)
+			train(p, 0, named("leader"), c.complete)
+			p.Begin(1, c.info)
+			got := ""
+			for _, point := range c.curve {
+				if v := p.Report(1, point); v.Stop {
+					got = v.Reason(sweeps.Minimize)
+					break
+				}
+			}
+			if got != c.want {
+				t.Errorf("%+v, %s: stopped with %q, want %q", rule, name, got, c.want)
+			}
+		}
+	}
+}
