@@ -10,7 +10,7 @@ import (
 // The trials of a sweep may differ in their requests: the sweep file computes them from the parameters, or a retry needs a whole GPU.
 // Such a sweep offers only its next trial: the first pending one that is due, or else the one at the cursor. That trial's request is the
 // sweep's request, so placement, reservations, fair share and quotas treat the sweep like any other. Nothing overtakes the trial, so a
-// large one cannot starve. Only a trial that fits no worker is skipped (deferredtrials.go).
+// large one cannot starve. Only a trial that fits no worker is skipped (deferredtrials.go), or a retry that waits for a straggler (stragglers.go).
 //
 // Requests are not stored. They are computed again from the parameters after a restart or an edit.
 
@@ -156,6 +156,10 @@ func (s *State) findNextTrial(now time.Time, sw *sweep) bool {
 		if t == nil && len(sw.waiting.setAsideQueue) < maxSetAside {
 			s.advanceCursor(now, sw)
 			t = sw.waiting.firstDue(now) // as in hasReadyTrial
+		}
+		if t != nil && s.waitsForStragglers(now, sw, t) {
+			s.postponeRetry(now, sw, t)
+			continue
 		}
 		isHead := t == nil
 		if isHead {

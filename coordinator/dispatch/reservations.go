@@ -12,7 +12,7 @@ import (
 // to sweeps of lower priorities, so the dispatcher reserves them. There are three kinds of reservations:
 //
 //   - the whole worker, for a trial that ran out of memory beside others: no trial starts there until
-//     the worker is empty;
+//     the worker is empty, unless it has a straggler (stragglers.go);
 //   - the room on a worker, for a trial that needs more than the ends of small trials leave: no trial of a
 //     lower priority, or of a sweep with more slots, takes of it until enough is free;
 //   - the next ends, where the end of one trial leaves enough: no trial of a lower priority is queued
@@ -50,7 +50,8 @@ func (s *State) reserveWholeWorkers(now time.Time, l priorityLevel) {
 			continue
 		}
 		w := sw.request.suitableWorkers.firstMatch(func(w *worker) bool {
-			return w.exclusiveTrial == nil && !s.reservations.wholeWorker[w] && !s.isRoomReserved(w, sw) && !s.avoidsWorker(sw, w) && s.hasDueTrialFor(now, sw, sw.waiting.exclusiveQueue, w)
+			isAvailable := w.exclusiveTrial == nil && s.mayAssignTo(w, sw)
+			return isAvailable && s.hasDueTrialFor(now, sw, sw.waiting.exclusiveQueue, w) && !s.hasStraggler(now, w)
 		})
 		if w != nil && len(w.running) > 0 {
 			s.reservations.wholeWorker[w] = true
