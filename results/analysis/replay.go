@@ -39,7 +39,7 @@ type Replay struct {
 type Scored struct {
 	Index int64          `json:"index"`
 	Trial sweeps.TrialID `json:"trial"`
-	Value float64        `json:"value"`
+	Value NullFloat      `json:"value"` // null if it diverged
 }
 
 // ReplayedStop is a trial that the rule would have stopped.
@@ -161,7 +161,7 @@ func WriteReplay(w io.Writer, resultHeading string, r Replay, layout results.Lay
 	}
 	rows := make([][]any, len(r.Stops))
 	for i, s := range r.Stops {
-		rows[i] = []any{s.Index, s.Values, s.Step, s.Value, formatSeconds(s.SavedSeconds), s.Reason}
+		rows[i] = []any{s.Index, s.Values, s.Step, float64(s.Value), formatSeconds(s.SavedSeconds), s.Reason}
 	}
 	layout.Empty = cmp.Or(layout.Empty, "the rule would have stopped no trial")
 	return results.WriteTable(w, results.Table, headings, rows, layout)

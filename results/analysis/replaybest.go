@@ -23,13 +23,13 @@ func (r *Replay) findBestTrials(file *spec.Spec, curves []TrialCurve, stopPoints
 		rowsWithRule = append(rowsWithRule, row)
 	}
 	scored := func(row *results.Row) *Scored {
-		return &Scored{Index: row.Index, Trial: row.Trial, Value: row.Best[metric]}
+		return &Scored{Index: row.Index, Trial: row.Trial, Value: NullFloat(row.Best[metric])}
 	}
 	for i := range r.Stops {
 		s := &r.Stops[i]
 		s.Scored = *scored(rowAt(actualRows, s.Index))
-		if !isFinite(s.Value) { // it has no result, and JSON has no NaN
-			s.Value = stopPoints[s.Index].Value
+		if !isFinite(float64(s.Value)) { // it has no result
+			s.Value = NullFloat(stopPoints[s.Index].Value)
 		}
 	}
 

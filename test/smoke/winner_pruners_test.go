@@ -41,7 +41,7 @@ func (c *contest) firstStop(t contestTrial, trials []contestTrial) int {
 		isBetter := func(o contestTrial) bool {
 			return o.Params.dataset() == t.Params.dataset() && o.reached > i && c.curve(o)[i].acc > s.acc
 		}
-		if hasDiverged := c.stopRule.bySeeds && i > 0 && math.IsNaN(s.acc); hasDiverged { // only a guard stops these
+		if hasDiverged := i > 0 && math.IsNaN(s.acc); hasDiverged {
 			return i + 1
 		}
 		if own := c.stopRule.stops; own != nil && own(c.curve(t)[:i+1]) || own == nil && slices.ContainsFunc(trials, isBetter) {
@@ -68,7 +68,8 @@ func (c *contest) checkPruner(trials []contestTrial) {
 		if t.State == "finished" && t.Class == "stopped" && first == 0 && !c.target {
 			c.t.Errorf("%s has stopped trial %d without a reason: %v", c.stopRule.yaml, i, c.curve(t))
 		}
-		mustStop := c.stopRule.stops != nil && first < t.Params.Epochs && !c.reuse && !c.hasAddedSeed(t)
+		hasDiverged := first > 0 && math.IsNaN(c.curve(t)[first-1].acc) // when it stops depends on the complete trials
+		mustStop := c.stopRule.stops != nil && !hasDiverged && first < t.Params.Epochs && !c.reuse && !c.hasAddedSeed(t)
 		if got > 0 && (first == 0 || got < first) || mustStop && got != first {
 			c.t.Errorf("a replay of %s stops trial %d at step %d, but its first reason is at step %d: %v", c.stopRule.yaml, i, got, first, c.curve(t))
 		}
