@@ -19,6 +19,10 @@ type Need struct {
 	Time          time.Duration `json:"time,omitempty"`
 	Grace         time.Duration `json:"grace,omitempty"` // of the sweep file, in whole seconds
 	HasMoreMemory bool          `json:"more,omitempty"`  // Memory is more than the sweep file asks for: see [Need.WithMoreMemory]
+	// TimeRaises is how often the time of the sweep's jobs was raised, because trials outlasted them. Only Slurm's jobs have any.
+	TimeRaises int `json:"time_raises,omitempty"`
+	// IsLongest says that the scheduler would refuse another raise. It is set only for [Queue.Submit].
+	IsLongest bool `json:"-"`
 	// AvoidNodes lists nodes, separated by commas, that the job should not get. It is set only for [Queue.Submit].
 	AvoidNodes string `json:"-"`
 }
@@ -57,8 +61,9 @@ func (n Need) WithMoreMemory(worker string, largest int64) Need {
 }
 
 // WorkerNamePrefix returns the start of the name of a job's worker, which the job's id follows. The records of trials keep the name. So it has
-// the memory, if the sweep file does not say that.
+// the memory and the raises of the time, which the sweep file does not say.
 func (n Need) WorkerNamePrefix(kind string) string {
+	kind += n.raisesSuffix()
 	if n.HasMoreMemory {
 		return fmt.Sprintf("%s-%dMiB-", kind, n.Memory>>20)
 	}
@@ -75,6 +80,8 @@ type Demand struct {
 	Note       string // for the user; may be empty
 	// MayUseGPU says that the sweep file does not mention GPUs, so its trials would get one on an ordinary worker.
 	MayUseGPU bool
+	// WantedRaises is the [Need.TimeRaises] that the sweep's current warnings announce.
+	WantedRaises int
 	// Exclusions are the workers that get no trials of the sweep.
 	Exclusions []Exclusion
 }

@@ -18,6 +18,8 @@ var (
 	partitionOption = sbatchOption{"--partition", "-p", "SBATCH_PARTITION"}
 	clustersOption  = sbatchOption{"--clusters", "-M", "SBATCH_CLUSTERS"}
 	timeOption      = sbatchOption{"--time", "-t", "SBATCH_TIMELIMIT"}
+	minTimeOption   = sbatchOption{"--time-min", "", ""}
+	signalOption    = sbatchOption{"--signal", "", ""}
 	gresOption      = sbatchOption{"--gres", "", "SBATCH_GRES"}
 	excludeOption   = sbatchOption{"--exclude", "-x", ""}
 

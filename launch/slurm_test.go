@@ -36,6 +36,44 @@ func TestTimeOfAJob(t *testing.T) {
 	}
 }
 
+func TestRaisedAndMinimumTimes(t *testing.T) {
+	fakeSlurm(t, map[string]string{"sinfo": "echo 'main*|10:00:00|1|1:00:00'; echo 'long|infinite|1|2:00:00'; echo 'plain|1-00:00:00|1|n/a'; echo 'tiny|1:00:00|1|1:00'"})
+	t.Setenv("SBATCH_PARTITION", "")
+	const last = "JOB_TIME=\n"
+	for _, c := range []struct {
+		variable, args string
+		need           Need
+		has, lacks     string
+	}{
+		{"", "", Need{}, "LEAD=1m0s SWATH_NEXT_JOB_TIME=4x", "--time"},
+		{"", "", Need{TimeRaises: 1}, "--time=240 --signal", last},
+		{"", "", Need{TimeRaises: 1}, "slurm-longer1-$", "=4x"},
+		{"", "", Need{TimeRaises: 1, IsLongest: true}, last, "--time-min"},
+		{"", "", Need{TimeRaises: 2}, "--time=600 --signal", "TIME=64x"},
+		{"", "-p main,long", Need{TimeRaises: 2}, "--time=1920 ", "TIME=64x"},
+		{"", "-p plain", Need{}, last, "--time"},
+		{"", "-p tiny", Need{}, "LEAD=0s", "--signal"},
+		{"", "-p tiny", Need{Time: 12 * time.Hour}, last, "--time-min"},
+		{"", "", Need{Time: 12 * time.Hour}, "--time=600 --time-min=252 ", last},
+		{"", "", Need{Time: 12 * time.Hour, TimeRaises: 1}, last, "--time-min"},
+		{"", "", Need{Time: 3 * time.Minute}, "--time=5 ", "--time-min"},
+		{"", "--time-min 30", Need{Time: 3 * time.Hour}, "=4x", "--time-min="},
+		{"", "-t 30", Need{Time: 3 * time.Hour}, last, "--time-min"},
+		{"", "-t30", Need{Time: 3 * time.Hour}, last, "--time-min"},
+		{"", "--time 1-0", Need{Time: 3 * time.Hour}, last, "--time-min"},
+		{"", "--time=30", Need{}, last, "--time-min"},
+		{"30", "", Need{Time: 3 * time.Hour}, last, "--time-min"},
+		{"2", "", Need{}, last, "--signal"},
+		{"", "--signal=B:USR1@5", Need{}, "LEAD=0s", "--time"},
+	} {
+		t.Setenv("SBATCH_TIMELIMIT", c.variable)
+		job, err := Slurm{Args: strings.Fields(c.args)}.Describe(t.Context(), c.need)
+		if err != nil || !strings.Contains(job, c.has) || strings.Contains(job, c.lacks) {
+			t.Errorf("%+v (%v):\n%s", c, err, job)
+		}
+	}
+}
+
 // The largest machine of the partition bounds the memory of a job.
 func TestLargestMachine(t *testing.T) {
 	dir := t.TempDir()
@@ -136,7 +174,7 @@ i=1; for job in 'RUNNING|a|None' 'PENDING|a|None' 'PENDING|a|Priority' 'PENDING|
 
 func TestNeedSurvivesTheJobName(t *testing.T) {
 	s := Slurm{Name: "h"}
-	for _, n := range []Need{{}, {Grace: 5 * time.Minute}, {CPUs: 2, Memory: 1 << 30, GPUs: 1, Time: time.Hour, Grace: time.Second, HasMoreMemory: true}} {
+	for _, n := range []Need{{}, {Grace: 5 * time.Minute}, {CPUs: 2, Memory: 1 << 30, GPUs: 1, Time: time.Hour, Grace: time.Second, HasMoreMemory: true, TimeRaises: 2}, {TimeRaises: 1}} {
 		if got, ours := s.parseName(s.jobName(n)); !ours || got != (Job{Need: n, Template: s.Template()}) {
 			t.Errorf("%s is parsed as %+v", s.jobName(n), got)
 		}
@@ -156,7 +194,7 @@ func TestPersonalDefaultsHideNoJob(t *testing.T) {
 func TestARefusalKeepsItsReason(t *testing.T) {
 	fakeSlurm(t, map[string]string{"sinfo": "", "sbatch": `printf 'sbatch: error: QOSMaxWallDurationPerJobLimit\n\nallocation failure\n' >&2; exit 1`})
 	_, err := Slurm{Name: "h", Args: []string{"--qos=short"}}.Submit(t.Context(), Need{Time: 6 * time.Hour}, "")
-	const want = "sbatch: error: QOSMaxWallDurationPerJobLimit; allocation failure (the job requested --time=362 --signal=B:TERM@60 --qos=short)"
+	const want = "sbatch: error: QOSMaxWallDurationPerJobLimit; allocation failure (the job requested --time=362 --time-min=132 --signal=B:TERM@60 --qos=short)"
 	if err == nil || err.Error() != want {
 		t.Errorf("the error is %v", err)
 	}

@@ -20,3 +20,10 @@ type LaunchStatus struct {
 func NoGPUWarning(sweep string) string {
 	return sweep + " requests no GPU, so its trials see none\nhint: add resources: {gpus: 1} to the sweep file, or {gpus: 0} to silence this warning"
 }
+
+// LabelNextJobTime marks the worker of a job whose launcher requests longer jobs if a trial outlasts this one. Its value is a multiple of
+// the original time, such as "4x".
+const LabelNextJobTime = "next_job_time"
+
+// LongerJobsNotice precedes the value of [LabelNextJobTime] in the warning about such a trial. The launcher acts on that warning.
+const LongerJobsNotice = "new jobs request up to "

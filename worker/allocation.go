@@ -50,9 +50,13 @@ func (a *Agent) TooLateReason() string {
 	return a.tooLateReason()
 }
 
-// tooLateReason is trialDurations.tooLateReason for the current time.
+// tooLateReason is trialDurations.tooLateReason for the current time. Trials must end before the job's signal, which interrupts them.
 func (a *Agent) tooLateReason() string {
-	return a.durations.tooLateReason(time.Now(), a.cfg.AllocationEnd, a.cfg.AllocationLength)
+	end, length := a.cfg.AllocationEnd, a.cfg.AllocationLength
+	if lead := a.cfg.SignalLead; lead < length {
+		end, length = end.Add(-lead), length-lead
+	}
+	return a.durations.tooLateReason(time.Now(), end, length)
 }
 
 // warningLead is how long before the time for saving a launcher's job may get its signal.

@@ -52,3 +52,21 @@ func TestTheTimeLimitIsBlamedOnlyAtTheEndOfAJob(t *testing.T) {
 		}
 	}
 }
+
+func TestTrialsMustEndBeforeTheSignal(t *testing.T) {
+	for _, c := range []struct {
+		length, lead time.Duration
+		isTooLate    bool
+	}{
+		{10 * time.Hour, 0, false},
+		{10 * time.Hour, 30 * time.Minute, true},
+		{70 * time.Minute, 30 * time.Minute, false}, // no job would have more time
+		{time.Hour, 2 * time.Hour, false},
+	} {
+		a := &Agent{cfg: Config{AllocationEnd: time.Now().Add(time.Hour), AllocationLength: c.length, SignalLead: c.lead}}
+		a.durations.record("s", 40*time.Minute)
+		if why := a.tooLateReason(); (why != "") != c.isTooLate {
+			t.Errorf("%+v: %q", c, why)
+		}
+	}
+}

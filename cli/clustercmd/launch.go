@@ -37,6 +37,7 @@ type queueOptions struct {
 	// The fields below are set by each launcher, not by flags.
 	sharedToken bool         // the scheduler may restart a job on another node, where a single-use token would be spent; it keeps the token private
 	server      *home.Server // the coordinator, if the launcher runs in its process
+	raisesTime  bool         // the launcher chooses the time of jobs, and may raise it
 	ownGPUs     bool         // the user's options request GPUs for every job, whatever the sweep file says
 }
 
@@ -286,6 +287,7 @@ func (a *commands) launchSlurm(ctx context.Context, opt queueOptions) error {
 		return err
 	}
 	opt.ownGPUs = queue.HasGPUs()
+	opt.raisesTime = queue.RaisesTime()
 	opt.sharedToken = queue.Requeues()
 	return a.runLauncher(ctx, "slurm", opt, func(c *cluster) (launch.Queue, error) {
 		queue.Name = c.name
@@ -341,7 +343,7 @@ func (a *commands) autoscale(ctx context.Context, c *cluster, queue launch.Queue
 		}
 	}
 	options := autoscale.Options{
-		Kind: c.kind, Name: c.name, Slots: opt.slots, Limit: opt.maxJobs, Labels: a.Config.WorkerLabels(), OwnGPUs: opt.ownGPUs,
+		Kind: c.kind, Name: c.name, Slots: opt.slots, Limit: opt.maxJobs, Labels: a.Config.WorkerLabels(), OwnGPUs: opt.ownGPUs, RaisesTime: opt.raisesTime,
 		Token:    func(ctx context.Context) (autoscale.Token, error) { return c.jobToken(ctx, opt.sharedToken) },
 		TokenDir: filepath.Join(c.dir, "tokens"),
 		Now:      console.Now, Note: a.Note, Warn: a.Warn, Message: console.ErrorLine,

@@ -50,6 +50,9 @@ func (a *Host) ThisMachine(ctx context.Context) (Machine, error) {
 		a.Config.Slots = max(config.SlotsForCPUs(m.total.CPUs), len(set.Devices)) // no GPU is idle for want of a slot
 		m.ownGPU = len(set.Devices) > 0
 	}
+	if next := launch.NextJobTime(); next != "" {
+		m.labels[sweeps.LabelNextJobTime] = next
+	}
 	maps.Copy(m.labels, a.Config.WorkerLabels())
 	return m, nil
 }

@@ -72,6 +72,7 @@ func (a *Host) NewAgent(cl *home.Client, m Machine, log *slog.Logger, limits Wor
 		IdleExit:         limits.IdleExit,
 		AllocationEnd:    limits.allocationEnd,
 		AllocationLength: limits.allocationLength,
+		SignalLead:       launch.SignalLead(),
 
 		Locator: cl, PeerTLS: cl.PeerTLSConfig(),
 		Transfer: cl, CheckpointEvery: a.Config.CheckpointEvery, ArtifactTransfer: cl,

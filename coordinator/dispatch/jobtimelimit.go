@@ -2,18 +2,20 @@ package dispatch
 
 import (
 	"slices"
+	"strings"
 
 	"swath/sweeps"
 )
 
 // A trial that needs longer than a scheduler's job lasts, and cannot resume, would start over in every job. It gets a second job, which
-// may be longer or faster, and then fails.
+// may be longer or faster, and then fails. A job does not count if its launcher will request a longer one.
 
 const timeLimitFix = "give the jobs more time, with the launcher's -- --time=LIMIT or else timeout in the sweep file, " +
 	"or let the script resume from checkpoints; then rerun the failed trials"
 
 // markWastedAllocation marks the outcome of an attempt that has wasted a whole allocation. Outlasted stays set only if the trial must fail.
-func (p *Policy) markWastedAllocation(t *sweeps.Trial, out sweeps.Outcome) sweeps.Outcome {
+// nextJobTime is the worker's [sweeps.LabelNextJobTime].
+func (p *Policy) markWastedAllocation(t *sweeps.Trial, out sweeps.Outcome, nextJobTime string) sweeps.Outcome {
 	if !out.Outlasted {
 		return out
 	}
@@ -25,6 +27,10 @@ func (p *Policy) markWastedAllocation(t *sweeps.Trial, out sweeps.Outcome) sweep
 	out.Outlasted = false
 	switch {
 	case out.Class != sweeps.ClassPreempted, lastProgressAttempt == t.Attempt: // nothing was wasted
+	case nextJobTime != "":
+		// The text omits the job's length, because a sweep keeps only a few texts of a kind, and the launcher must find this one.
+		out.Hint = sweeps.Hintf(sweeps.WarnTimeLimit, "it starts over, because its job reached the time limit; %s the original time; "+
+			"hint: to choose the time yourself, use the launcher's -- --time=LIMIT", sweeps.LongerJobsNotice+nextJobTime)
 	case wastedAllocationAfter(t, lastProgressAttempt):
 		out.Outlasted = true
 		out.Message = "it used two whole jobs without progress: " + out.Message
@@ -35,7 +41,7 @@ func (p *Policy) markWastedAllocation(t *sweeps.Trial, out sweeps.Outcome) sweep
 	return out
 }
 
-// wastedAllocationAfter reports whether one of the trial's latest interrupted attempts has wasted an allocation.
+// wastedAllocationAfter reports whether one of the trial's latest interrupted attempts has wasted an allocation that counts.
 func wastedAllocationAfter(t *sweeps.Trial, attempt int) bool {
 	for _, a := range slices.Backward(t.Past) {
 		interrupted := a.Outcome.Class == sweeps.ClassPreempted || a.Outcome.Class == sweeps.ClassLost
@@ -43,7 +49,7 @@ func wastedAllocationAfter(t *sweeps.Trial, attempt int) bool {
 		if a.Attempt <= attempt || !interrupted || wasRerun {
 			break
 		}
-		if a.Outcome.Hint.Kind == sweeps.WarnTimeLimit {
+		if a.Outcome.Hint.Kind == sweeps.WarnTimeLimit && !strings.Contains(a.Outcome.Hint.Text, sweeps.LongerJobsNotice) {
 			return true
 		}
 	}

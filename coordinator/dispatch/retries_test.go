@@ -36,9 +36,23 @@ func TestATrialThatResumesMayOutlastManyJobs(t *testing.T) {
 	trial := &sweeps.Trial{Attempt: 2, Past: []sweeps.PastAttempt{wasted}, Checkpoints: []sweeps.Checkpoint{{Attempt: 2}}}
 	for _, startsOver := range []bool{false, true} {
 		p := Policy{ResumeDisabled: startsOver}
-		if out := p.markWastedAllocation(trial, sweeps.Outcome{Class: sweeps.ClassPreempted, Outlasted: true}); out.Outlasted != startsOver {
+		if out := p.markWastedAllocation(trial, sweeps.Outcome{Class: sweeps.ClassPreempted, Outlasted: true}, ""); out.Outlasted != startsOver {
 			t.Errorf("starts over: %v; outcome: %+v", startsOver, out)
 		}
+	}
+}
+
+func TestAJobCountsOnlyIfNoLongerOneFollows(t *testing.T) {
+	t.Parallel()
+	trial := &sweeps.Trial{}
+	for i, next := range []string{"4x", "4x", "16x", "", "16x", ""} {
+		trial.Attempt++
+		out := new(Policy).markWastedAllocation(trial, sweeps.Outcome{Class: sweeps.ClassPreempted, Outlasted: true}, next)
+		announces := strings.Contains(out.Hint.Text, sweeps.LongerJobsNotice+next)
+		if out.Outlasted != (i == 5) || announces != (next != "") {
+			t.Errorf("job %d: %+v", i, out)
+		}
+		trial.Past = append(trial.Past, sweeps.PastAttempt{Attempt: trial.Attempt, Outcome: out})
 	}
 }
 

@@ -42,7 +42,9 @@ type Options struct {
 	Limit   int               // the maximum number of jobs
 	Labels  map[string]string // of the jobs' workers
 	OwnGPUs bool              // every job has GPUs, whatever the sweep file says
-	Token   func(context.Context) (Token, error)
+	// RaisesTime says that jobs request more time after a trial has outlasted one.
+	RaisesTime bool
+	Token      func(context.Context) (Token, error)
 	// TokenDir is where the launcher records the tokens that it has yet to revoke.
 	TokenDir string
 	Now      func() time.Time
@@ -72,6 +74,8 @@ type state struct {
 	ExcludedStreak  int                   `json:"excluded,omitempty"`
 	NextReplacement time.Time             `json:"next_replacement,omitzero"` // see limitReplacements
 	Avoidances      map[string]*avoidance `json:"avoidances,omitempty"`      // by sweep
+	// AcceptedRaises limits the raises of a [launch.Need.Time] for which the scheduler has refused more.
+	AcceptedRaises map[time.Duration]int `json:"accepted_raises,omitempty"`
 }
 
 // Autoscaler keeps as many jobs in a scheduler's queue as waiting trials need.
@@ -80,8 +84,9 @@ type Autoscaler struct {
 	queue   launch.Queue
 	options Options
 	state
-	lastListTime                    time.Time // when this process last listed the queue; zero if it has not
-	previousNotices, currentNotices []string  // the lasting conditions that were printed in the previous pass, and in this one
+	timeRaises                      map[string]int // by sweep, while it has waiting trials
+	lastListTime                    time.Time      // when this process last listed the queue; zero if it has not
+	previousNotices, currentNotices []string       // the lasting conditions that were printed in the previous pass, and in this one
 }
 
 const (
@@ -98,7 +103,7 @@ const (
 
 // New returns an autoscaler for the sweeps of a coordinator.
 func New(cl Coordinator, queue launch.Queue, options Options) *Autoscaler {
-	return &Autoscaler{client: cl, queue: queue, options: options, state: state{Jobs: map[string]*jobState{}, KilledSweeps: map[string]string{}, Failures: map[string]string{}, Probes: map[string]probe{}, Avoidances: map[string]*avoidance{}}}
+	return &Autoscaler{client: cl, queue: queue, options: options, state: state{Jobs: map[string]*jobState{}, KilledSweeps: map[string]string{}, Failures: map[string]string{}, Probes: map[string]probe{}, Avoidances: map[string]*avoidance{}, AcceptedRaises: map[time.Duration]int{}}}
 }
 
 // Run reconciles the queue with the waiting trials until ctx is done. It returns an error if several jobs in a row fail.
@@ -168,6 +173,7 @@ func (k *Autoscaler) RunOnce(ctx context.Context, file string) error {
 	if k.Template != "" && k.Template != k.queue.Template() {
 		k.FailureStreak, k.ExcludedStreak = 0, 0 // the user may have corrected the cause
 		clear(k.Failures)
+		clear(k.AcceptedRaises)
 	}
 	k.Template = k.queue.Template()
 	if k.FailureStreak >= maxFailed {
@@ -226,6 +232,9 @@ func (k *Autoscaler) reconcile(ctx context.Context) (map[string]sweeps.LaunchSta
 		status[sweep] = sweeps.LaunchStatus{Text: k.options.Message(errors.New(unmet[sweep]))}
 	}
 
+	if k.options.RaisesTime {
+		k.raiseTimes(ctx, demands, jobs)
+	}
 	k.markExcludedJobs(jobs, workers, demands)
 	failure = errors.Join(failure, k.countExcludedJobs(ctx))
 	k.updateAvoidances(ctx, demands)
@@ -325,7 +334,7 @@ func (k *Autoscaler) submit(ctx context.Context, jobs []launch.ObservedJob, miss
 		need.AvoidNodes = k.nodesToAvoid(ctx, d, demands, isTry)
 		token, err := k.options.Token(ctx)
 		if err == nil {
-			id, err = k.queue.Submit(ctx, need, token.Join)
+			id, err = k.submitLongestAccepted(ctx, need, token.Join)
 		}
 		if err != nil {
 			k.revokeToken(ctx, token.ID)

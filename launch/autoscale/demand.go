@@ -82,6 +82,9 @@ func Demands(
 		if d.WaitingTrials > 0 {
 			list = append(list, d)
 		}
+		for i := range list[first:] {
+			list[first+i].WantedRaises = announcedRaises(full.AllWarnings)
+		}
 		if full.Outage.IsActive() {
 			holdAllButOneTrial(list[first:], full, max(s.Resources.Machines, 1)*slots)
 		}
@@ -158,7 +161,7 @@ func needOf(s *spec.Spec, largest sweeps.Resources, slots int) launch.Need {
 	// In whole MiB and minutes, as clusters count.
 	return launch.Need{
 		CPUs: int(math.Ceil(max(r.CPUs*n, least.CPUs))), Memory: max((r.Memory*int64(slots)+1<<20-1)>>20<<20, least.Memory), GPUs: gpusFor(r, slots),
-		Time:  (3*cmp.Or(s.TrainTime, s.Timeout()) + time.Minute - 1).Truncate(time.Minute),
+		Time:  (launch.TrialsPerJob*cmp.Or(s.TrainTime, s.Timeout()) + time.Minute - 1).Truncate(time.Minute),
 		Grace: (s.Grace + time.Second - 1).Truncate(time.Second),
 	}
 }
