@@ -5,7 +5,7 @@ step_system() {
 	check_machine
 	needs_sshd
 	needs chromium chromium
-	if ((EUID == 0)); then debian slurm-wlm munge; else missing+=" slurm"; fi
+	if ((EUID == 0)); then debian slurm-wlm munge cron; else missing+=" slurm"; fi
 	local -x JOURNEYS_CONDA JOURNEYS_APPTAINER SWATH_FRAMEWORKS
 	JOURNEYS_CONDA=$(for_journeys conda "$conda")
 	JOURNEYS_APPTAINER=$(for_journeys apptainer "$apptainer")

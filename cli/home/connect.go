@@ -35,6 +35,9 @@ type Route struct {
 	Warnf   func(format string, args ...any) // like Notef, for warnings
 	// OnConnect is called with each client that Connect returns. It may be nil.
 	OnConnect func(context.Context, *Client)
+	// OnDeadCoordinator is called when a client over SSH logs in again, and finds that a coordinator with a [RestartScript] has died.
+	// It may be nil.
+	OnDeadCoordinator func(runScript func() error)
 }
 
 // Purpose says what a command needs from a coordinator, and what may stand in if none runs on the home.

@@ -39,6 +39,8 @@ type Greeting struct {
 	Addresses []string `json:"addresses,omitempty"` // at which workers may reach the coordinator, the most likely first
 	Build     Build    `json:"build,omitzero"`      // of the running coordinator
 	ID        string   `json:"id,omitempty"`        // as in StartRecord
+
+	RestartScript string `json:"restart_script,omitempty"` // see [RestartScript]; only if Stopped
 }
 
 // Greeting returns the part of a greeting that does not depend on a coordinator.
@@ -51,7 +53,7 @@ func (r Route) Greeting() Greeting {
 func (r Route) OpenAPI(ctx context.Context, service Service) (net.Conn, Greeting, error) {
 	g := r.Greeting()
 	to := ToRun
-	if service == ServiceAPIOrFiles && !r.justStopped() {
+	if service == ServiceAPIOrFiles && !r.JustStopped() {
 		to = ToRead
 	}
 	c, err := r.ConnectToHome(ctx, to)
@@ -60,6 +62,7 @@ func (r Route) OpenAPI(ctx context.Context, service Service) (net.Conn, Greeting
 	}
 	g.Stopped = c == nil
 	if g.Stopped {
+		g.RestartScript = RestartScript(r.Home)
 		return nil, g, err
 	}
 	conn, err := c.dialRaw(ctx)

@@ -61,19 +61,19 @@ func (r Route) mayHaveCrashed() bool {
 	return addr != "" && readLine(runAddressFile(r.Home)) != addr
 }
 
-// justStopped reports whether the home's coordinator was told to stop less than RestartWait ago, and has no successor yet.
-func (r Route) justStopped() bool {
+// JustStopped reports whether the home's coordinator was told to stop less than RestartWait ago, and has no successor yet.
+func (r Route) JustStopped() bool {
 	stopped, err := time.Parse(time.RFC3339Nano, readLine(stopTimeFile(r.Home)))
 	return err == nil && time.Since(stopped).Abs() < RestartWait && Address(r.Home) == ""
 }
 
 // MayRestart reports whether the home's coordinator, if it is not running, may be about to start again.
-func (r Route) MayRestart() bool { return r.mayHaveCrashed() || r.justStopped() }
+func (r Route) MayRestart() bool { return r.mayHaveCrashed() || r.JustStopped() }
 
 // awaitRestart waits while the home's coordinator may be restarting. A command that took over the home meanwhile would keep the
 // coordinator from starting, or would give up the trials that its workers still run.
 func (r Route) awaitRestart(ctx context.Context) {
-	r.Retry(ctx, func() bool { return r.justStopped() || (r.mayHaveCrashed() && !InUse(r.Home)) })
+	r.Retry(ctx, func() bool { return r.JustStopped() || (r.mayHaveCrashed() && !InUse(r.Home)) })
 }
 
 // noResponseError marks the errors that mean that no coordinator answered, as opposed to one that refused.

@@ -34,6 +34,7 @@ const slowLoginThreshold = 10 * time.Second
 type Link struct {
 	remote  Remote
 	service Service
+	onDead  func(runScript func() error) // see Route.OnDeadCoordinator; nil for the first connection
 
 	dialMu    sync.Mutex // one login at a time; it guards the next three fields
 	firstConn net.Conn   // the first connection
@@ -55,7 +56,7 @@ func (r Route) OpenLink(ctx context.Context, m Remote, service Service) (*Link, 
 	if err != nil {
 		return nil, err
 	}
-	l.firstConn = conn
+	l.firstConn, l.onDead = conn, r.OnDeadCoordinator
 	if service == ServiceAPIOrFiles && !l.greeting.Offline {
 		l.service = ServiceAPI // the files of a coordinator that is restarting must stay free
 	}
@@ -71,6 +72,12 @@ func (l *Link) open(ctx context.Context, unattended bool) (net.Conn, error) {
 	case err == nil && g.Stopped:
 		_ = conn.Close() // the relay has ended
 		err = stoppedError(l.remote, g.Home)
+		if l.onDead != nil && g.RestartScript != "" {
+			l.onDead(func() error {
+				_, err := ssh.Run(ctx, "/bin/sh", nil, g.RestartScript)
+				return err
+			})
+		}
 	case err == nil, ctx.Err() != nil: // there is nothing to explain
 	case errors.Is(err, launch.ErrNoProgram):
 		err = fmt.Errorf("%w: cannot reach the coordinator at %s: %w\nhint: copy it again with `swath login %[2]s`", sweeps.ErrUnavailable, addr, err)

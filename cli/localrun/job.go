@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"os"
 	"slices"
 	"time"
 
@@ -52,13 +51,16 @@ func (a *Runner) AddFlags(f *pflag.FlagSet) {
 }
 
 // RunJob gives the job to the coordinator that runs on the home. If none runs, this process is the coordinator, with a
-// worker. If the other coordinator ends before the job, this process takes over.
+// worker. If the other coordinator ends before the job, this process takes over, or restarts a coordinator for Slurm.
 func (a *Runner) RunJob(ctx context.Context, j *Job) error {
 	defer console.SurviveBrokenPipe()()
 	for began := time.Now(); ; {
 		cl, err := a.connectToRunningCoordinator(ctx, j)
 		if err != nil {
 			return err
+		}
+		if cl == nil && j.target != nil && a.restartHomeCoordinator(ctx) {
+			continue
 		}
 		if cl == nil {
 			if err = a.runInProcess(ctx, j); !errors.Is(err, errHomeTaken) {
@@ -178,7 +180,7 @@ func (a *Runner) configureMachineFor(ctx context.Context, j *Job) (server.Machin
 // runInProcess works on the job with a coordinator and a worker in this process. It also waits for the other sweeps that
 // are submitted to this coordinator meanwhile. If only the sweep of another run is left, that run takes over.
 func (a *Runner) runInProcess(ctx context.Context, j *Job) error {
-	if onComputeNode := os.Getenv("SLURMD_NODENAME") != ""; home.ConfiguredScheduler(a.Config.Home) != "" && !onComputeNode {
+	if home.ConfiguredScheduler(a.Config.Home) != "" && !isOnComputeNode() {
 		return fmt.Errorf("%w: this swath home runs its trials in Slurm jobs, but its coordinator is not running\n"+
 			"hint: start it with `swath up`; to train on this machine instead, pass another --home", sweeps.ErrUnavailable)
 	}

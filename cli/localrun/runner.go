@@ -16,6 +16,7 @@ type Runner struct {
 	host     *server.Host
 	progress *progress.Follower
 	listen   string // the address of --listen; empty for none
+	restarts int    // how often this run has restarted its coordinator
 
 	workerFlags     []*pflag.Flag // of all commands; only those of the running one can be changed
 	endedLocalSweep Target        // the sweep of the file that has ended in this home, if the run goes to an SSH login

@@ -67,6 +67,7 @@ func (a *Runner) reportEndedLocalSweep(ctx context.Context, cl *home.Client, t T
 // RunAtLogin gives the job to the coordinator of the SSH login, and follows it. Unlike [Runner.RunJob], it never takes over.
 func (a *Runner) RunAtLogin(ctx context.Context, j *Job) error {
 	defer console.SurviveBrokenPipe()()
+	a.Config.OnDeadCoordinator = func(runScript func() error) { a.restartCoordinator(runScript) }
 	cl, err := a.Config.ConnectToLogin(ctx, home.ShortWait)
 	if err != nil {
 		return err

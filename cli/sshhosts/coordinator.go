@@ -25,6 +25,8 @@ type coordinatorRequest struct {
 	Flags  flagValues `json:"flags,omitempty"`  // in addition to those that it has
 	// UnlessLaunches limits Stop to a coordinator that has no launcher, and therefore no use without the hosts.
 	UnlessLaunches bool `json:"unless_launches,omitempty"`
+	// Restart marks the request of the restart script, which only starts a coordinator that has died.
+	Restart *restartRequest `json:"restart,omitempty"`
 
 	remote bool // it has come over SSH or from cron, so this process lacks the variables of a login
 }
@@ -63,6 +65,9 @@ func (a *commands) coordinatorCommand() *cobra.Command {
 			if err := json.NewDecoder(a.Stdin).Decode(&r); err != nil {
 				return fmt.Errorf("read the request: %w", err)
 			}
+			if r.Restart != nil {
+				return a.restartDeadCoordinator(cmd.Context(), *r.Restart)
+			}
 			apply := a.ensureCoordinator
 			if r.Stop {
 				apply = a.stopCoordinator
@@ -85,6 +90,7 @@ func (a *commands) stopCoordinator(ctx context.Context, r coordinatorRequest) (r
 	if reply.Launches && r.UnlessLaunches {
 		return reply, nil
 	}
+	scriptErr := removeIfExists(home.RestartScriptPath(a.Config.Home)) // first, so that a restart in progress is either found or undone
 	process, err := a.findCoordinator()
 	if err := errors.Join(err, process.checkCanStop()); err != nil {
 		return reply, err
@@ -100,7 +106,7 @@ func (a *commands) stopCoordinator(ctx context.Context, r coordinatorRequest) (r
 		home.ExpectNoRestart(a.Config.Home)
 		reply.Change = coordinatorStopped
 	}
-	return reply, errors.Join(err, removeBootScript(a.backgroundCoordinator()))
+	return reply, errors.Join(err, scriptErr, removeBootScript(a.backgroundCoordinator()))
 }
 
 // hasLiveHolder reports whether a process uses the home. A coordinator that has just died on another machine does not count.
@@ -204,6 +210,11 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 		err = a.startCoordinator(ctx, next, loginEnv)
 	} else {
 		err = a.replaceCoordinator(ctx, process, last, next, loginEnv)
+	}
+	if err == nil && reply.Launches && r.Restart == nil {
+		if err := a.saveRestartScript(ctx, r, reply.Program); err != nil {
+			reply.Problems = append(reply.Problems, fmt.Sprintf("the coordinator will not be restarted if it dies: %v", err))
+		}
 	}
 	outdated := loadOutdatedJobs(dir)
 	reply.OutdatedJobs = len(outdated.Options)

@@ -51,7 +51,11 @@ func readLoginEnv(ctx context.Context, stopCommand string) (env []string, report
 // adoptLoginEnv gives this process the variables of a login, which a scheduler's commands may need.
 func adoptLoginEnv(ctx context.Context) {
 	login, _ := readLoginEnv(ctx, "")
-	for _, entry := range login {
+	setEnv(login)
+}
+
+func setEnv(entries []string) {
+	for _, entry := range entries {
 		name, value, _ := strings.Cut(entry, "=")
 		_ = os.Setenv(name, value) // it fails only for an empty name
 	}

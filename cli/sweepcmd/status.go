@@ -148,13 +148,16 @@ func (a *commands) runStatus(ctx context.Context, sweep string) error {
 		st.By = "" // the user knows
 	}
 	markIfInterrupted(cl, st)
-	a.printStatus(st, workers, left, &best, summary, violations, describeLastAction(ctx, cl, st.ID), why, progress.FailureLines(ctx, cl, st))
+	a.printStatus(st, cl.Offline, workers, left, &best, summary, violations, describeLastAction(ctx, cl, st.ID), why, progress.FailureLines(ctx, cl, st))
 	if summary != nil && summary.Answer != "" && summary.Table == nil && finalScores(st, summary) == "" {
 		width, _ := console.TerminalWidth(a.Stdout)
 		fmt.Fprintln(a.Stdout)
 		if err := summary.WriteConfigurations(a.Stdout, nil, width); err != nil {
 			return err
 		}
+	}
+	if cl.Offline { // the trials that were running may have ended long ago
+		return nil
 	}
 	return a.printRunningTrials(st, a.sparklines(ctx, cl, st))
 }
@@ -203,8 +206,8 @@ func describeConstraintViolations(ctx context.Context, cl *home.Client, st *swee
 // constraints. lastAction is the latest audit log entry. waitReasons explain what the next trial waits for, if the sweep waits.
 // failures are the errors of failed trials.
 func (a *commands) printStatus(
-	st *sweeps.SweepStatus, workers []sweeps.WorkerStatus, timeLeft string, best *progress.BestTrial, summary *analysis.Conclusion, violations, lastAction string,
-	waitReasons, failures []string,
+	st *sweeps.SweepStatus, isOffline bool, workers []sweeps.WorkerStatus, timeLeft string, best *progress.BestTrial, summary *analysis.Conclusion,
+	violations, lastAction string, waitReasons, failures []string,
 ) {
 	w := tabwriter.NewWriter(a.Stdout, 0, 0, 2, ' ', 0)
 	const keyWidth = 14
@@ -226,6 +229,10 @@ func (a *commands) printStatus(
 	}
 
 	printRow("sweep", "%s (%s)", st.Name, st.ID)
+	if isOffline { // the missing coordinator explains all the other rows
+		printRows("coordinator", waitReasons)
+		waitReasons = nil
+	}
 	state := string(st.State)
 	if st.Reason != "" {
 		state += ": " + st.Reason
@@ -235,8 +242,12 @@ func (a *commands) printStatus(
 	if summary != nil && summary.StoppedEarly > 0 {
 		stopped = fmt.Sprintf(" (%d stopped early)", summary.StoppedEarly)
 	}
-	printRow("trials", "%s ended: %d finished%s, %d failed, %d cancelled; %d running, %d to retry",
-		console.EndedOfTotal(st), st.Counts.Finished, stopped, st.Counts.Failed, st.Counts.Cancelled, st.Begun, st.Counts.Retrying)
+	active := fmt.Sprint(st.Begun, " running")
+	if isOffline && st.Counts.Running > 0 { // the records may also lack the start of a trial
+		active = fmt.Sprint(st.Counts.Running, " in an unknown state")
+	}
+	printRow("trials", "%s ended: %d finished%s, %d failed, %d cancelled; %s, %d to retry",
+		console.EndedOfTotal(st), st.Counts.Finished, stopped, st.Counts.Failed, st.Counts.Cancelled, active, st.Counts.Retrying)
 	printRows("failed", failures)
 	if st.ReusedTrials > 0 {
 		printRow("reused", "%s reused the result of an identical trial of another sweep", console.TrialCount(st.ReusedTrials))
