@@ -10,7 +10,7 @@ import (
 	"swath/sweeps"
 )
 
-// A trial that hangs is named by the status, with its last line. Explain tells the last output of any running trial.
+// A trial that hangs is named by the status, with its last line, even if its worker is too old to measure its silence. Explain tells the last output of any running trial.
 func TestSilentTrials(t *testing.T) {
 	bubble(t, func(w *world) {
 		a := w.connect("a", 2)

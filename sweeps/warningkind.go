@@ -109,6 +109,7 @@ const (
 	WarnBackup    WarningKind = "backup"
 	WarnGPUUsage  WarningKind = "gpu-usage"
 	WarnSilent    WarningKind = "silent"
+	WarnNoExit    WarningKind = "no-exit"
 	// Compatibility: needed for releases up to 1d76eb96.
 	WarnOther WarningKind = "other"
 )
@@ -250,7 +251,8 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnLauncher:  {LevelNote, 0, "a launcher's jobs wait or fail", false, false},
 	WarnBackup:    {LevelNote, 0, "the coordinator's backups fail", false, false},
 	WarnGPUUsage:  {LevelNote, 0, "the trials could use their GPUs better", false, false},
-	WarnSilent:    {LevelNote, 0, "a running trial may hang", false, false},
+	WarnSilent:    {LevelWarning, 0, "a running trial may hang", true, false},
+	WarnNoExit:    {LevelResults, ByRerun, "`silence_timeout` stopped a trial after its last value, and the trial is ranked", false, false},
 	WarnOther:     {LevelNote, 0, "a note from a coordinator that is too old to send kinds", false, false},
 }
 

@@ -88,7 +88,8 @@ type ETA struct {
 // ETA estimates the remaining time. Each running trial is extrapolated from its own progress, and counts toward the mean time of the
 // trials to come: the trials that finish first are the short ones. It returns false if no estimate is possible.
 func (p TrialTimes) ETA(st *sweeps.SweepStatus, f *sweepfile.File, at time.Time) (ETA, bool) {
-	if st.Total < 0 || st.State != sweeps.SweepRunning || st.IsWaiting() || st.AllWarnings.Has(sweeps.WarnSetAside) {
+	isHeldUp := st.IsWaiting() || st.AllWarnings.Has(sweeps.WarnSetAside) || st.AllWarnings.Has(sweeps.WarnSilent)
+	if st.Total < 0 || st.State != sweeps.SweepRunning || isHeldUp {
 		return ETA{}, false
 	}
 	meanFinished := p.MeanDuration()

@@ -98,6 +98,8 @@ func warningKey(w sweeps.Warning) string {
 	switch w.Kind {
 	case sweeps.WarnRefused, sweeps.WarnCodeChanged, sweeps.WarnDataChanged, sweeps.WarnStorage:
 		return string(w.Kind)
+	case sweeps.WarnSilent: // its text has a time
+		return fmt.Sprint(w.Kind, w.Trial)
 	}
 	return string(w.Kind) + " " + w.Problem
 }

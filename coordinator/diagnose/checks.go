@@ -58,12 +58,17 @@ type Checks struct {
 	inputs         memo.Cache[sweeps.SweepID, inputAmbiguity]
 	advice         memo.Cache[sweeps.SweepID, cachedGPUAdvice]
 	reports        memo.Cache[sweeps.AttemptRef, lastReport]
+	paces          memo.Cache[sweeps.AttemptRef, sweeps.Pace]
+	pauses         memo.Cache[sweeps.SweepID, time.Duration] // the longest silence after which a trial has continued
+	finished       memo.Cache[sweeps.SweepID, finishedTrials]
+	created        time.Time
 }
 
 // New returns the checks of a coordinator.
 func New(s Sources) *Checks {
-	c := &Checks{Sources: s}
+	c := &Checks{Sources: s, created: s.Now()}
 	c.reports.MaxEntries = 25_600 // 100 running trials of as many sweeps as the other caches have
+	c.paces.MaxEntries = c.reports.MaxEntries
 	return c
 }
 
@@ -72,4 +77,5 @@ func (c *Checks) Forget(id sweeps.SweepID) {
 	c.searchWarnings.Forget(id)
 	c.ambiguities.Forget(id)
 	c.inputs.Forget(id)
+	c.finished.Forget(id)
 }

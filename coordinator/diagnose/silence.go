@@ -9,19 +9,13 @@ import (
 	"swath/sweeps"
 )
 
-// A trial that hangs looks like one that works: its process lives. So users are told when a running trial last printed or
-// reported something, and the status names trials that have been silent for unusually long.
+// Users are told when a running trial last printed something, and which trials may hang. [sweeps.Pace] has the rules.
 
-const (
-	// minSilence and silenceFactor decide when the status names a trial: it has been silent for minSilence, and silenceFactor times as
-	// long as it took for a point so far.
-	minSilence    = 5 * time.Minute
-	silenceFactor = 10
-	// minSilenceWithoutPoints is how long a trial that has never reported a point must be silent.
-	minSilenceWithoutPoints = 30 * time.Minute
-)
+const maxHangWarnings = 3
 
 // lastReport is when a running trial last reported a point. All its points are read to find out.
+//
+// Compatibility: needed for releases up to 583e855c.
 type lastReport struct {
 	points    int64 // how many there were
 	at        time.Time
@@ -100,50 +94,60 @@ func (c *Checks) ExplainOutput(t *sweeps.Trial) (string, error) {
 	return explain.LastOutput(t, c.Now(), output.at, line), err
 }
 
-// describeSilence returns a remark on a running trial that may hang; empty for any other.
-func (c *Checks) describeSilence(sw *sweeps.Sweep, t *sweeps.Trial) (string, error) {
+// paceOf returns the pace of a running trial. If its worker is too old to measure it, the times of its stored output stand in.
+func (c *Checks) paceOf(t *sweeps.Trial) (sweeps.Pace, error) {
+	pace, isMeasured := c.paces.Get(t.LatestAttempt())
 	now := c.Now()
-	if t.Started.IsZero() || now.Sub(t.Started) < minSilence {
-		return "", nil
+	// A new coordinator has yet to receive the output, and the measurements.
+	observed := sweeps.Pace{}.Update(sweeps.Activity{Age: min(t.Duration(now), now.Sub(c.created))}, nil)
+	if isMeasured || !observed.MayHang() {
+		return pace, nil
 	}
+	// Compatibility: needed for releases up to 583e855c.
 	output, err := c.lastOutput(t)
-	if err != nil || now.Sub(output.at) < minSilence {
-		return "", err
+	if err != nil {
+		return pace, err
 	}
 	reported, err := c.lastReportTime(t, now)
+	last := slices.MaxFunc([]time.Time{output.at, reported, t.Started}, time.Time.Compare)
+	return pace.Update(sweeps.Activity{Age: t.Duration(now), Silence: now.Sub(last)}, t.Metrics), err
+}
+
+// describeHang says why a running trial may hang; empty if it does not.
+func (c *Checks) describeHang(sw *sweeps.Sweep, t *sweeps.Trial) (string, error) {
+	pace, err := c.paceOf(t)
+	if err != nil || !pace.MayHang() {
+		return "", err
+	}
+	finished, err := c.FinishedTrials(sw)
+	longestPause, _ := c.pauses.Get(sw.ID)
+	isSilent := pace.IsSilent(longestPause)
+	if err != nil || (!isSilent && !pace.IsStuck(finished)) {
+		return "", err
+	}
+	output, err := c.lastOutput(t)
 	if err != nil {
 		return "", err
 	}
-	last := slices.MaxFunc([]time.Time{output.at, reported, t.Started}, time.Time.Compare)
-	steps := int64(0)
-	for _, s := range t.Metrics {
-		steps = max(steps, s.Count)
-	}
-	limit := minSilenceWithoutPoints
-	if steps > 0 {
-		limit = max(minSilence, silenceFactor*last.Sub(t.Started)/time.Duration(steps))
-	}
-	if now.Sub(last) < limit {
-		return "", nil
-	}
 	line, err := c.readLastLine(t, output)
-	return explain.Silence(sw, t, now.Sub(last), line), err
+	return explain.Hang(sw, t, pace, isSilent, line), err
 }
 
-// DescribeSilentTrials describes some of the running trials that may hang.
-func (c *Checks) DescribeSilentTrials(sw *sweeps.Sweep, running []*sweeps.Trial) (remarks []string) {
-	const maxRemarks = 3
+// HangWarnings names the running trials that may hang.
+func (c *Checks) HangWarnings(sw *sweeps.Sweep, running []*sweeps.Trial) (list sweeps.Warnings) {
 	for _, t := range running {
-		remark, err := c.describeSilence(sw, t)
+		text, err := c.describeHang(sw, t)
 		if err != nil {
 			c.Log.Warn("cannot check whether a trial hangs", "sweep", sw.Name, "err", err)
 		}
-		if remark != "" {
-			remarks = append(remarks, remark)
-			if len(remarks) == maxRemarks {
-				break
-			}
+		if text != "" {
+			w := sweeps.NewWarning(sweeps.WarnSilent, text)
+			w.Trial = t.Index
+			list = append(list, w)
+		}
+		if len(list) == maxHangWarnings {
+			break
 		}
 	}
-	return remarks
+	return list
 }

@@ -12,7 +12,7 @@ import (
 // earlierCrashOf returns the attempt for which a trial is retried, once another one has begun.
 func earlierCrashOf(t *sweeps.Trial) sweeps.PastAttempt {
 	for _, p := range slices.Backward(t.Past) {
-		if p.Outcome.IsCrash() {
+		if p.Outcome.MayPass() {
 			return p
 		}
 	}
@@ -64,7 +64,7 @@ func resumedWithoutProgress(t *sweeps.Trial, out sweeps.Outcome, metrics map[str
 // preserveCrashedFiles has the files of a crashed attempt copied before its retry begins on a worker. If the retry starts over, it returns
 // that attempt, whose files the worker must set aside too; otherwise 0.
 func (s *State) preserveCrashedFiles(sw *sweep, w *worker, t *sweeps.Trial) (replacedAttempt int) {
-	if !sw.isRetriedCrash(t) || !t.Outcome.IsCrash() {
+	if !sw.isRetriedCrash(t) || !t.Outcome.MayPass() {
 		return 0
 	}
 	isFromOutage := sw.Outage.IsActive() || sw.errorKindOf(t.Outcome) == transientKind
@@ -84,7 +84,7 @@ func (sw *sweep) stateAfterCancel(t *sweeps.Trial) sweeps.TrialState {
 	if !sw.isRetriedCrash(t) {
 		return sweeps.TrialCancelled
 	}
-	if !t.Outcome.IsCrash() {
+	if !t.Outcome.MayPass() {
 		earlier := earlierCrashOf(t)
 		t.Outcome = earlier.Outcome
 		t.Outcome.Message = describeRetriedCrash(earlier, "was cancelled")

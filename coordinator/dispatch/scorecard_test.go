@@ -243,6 +243,9 @@ var publishedRows = [][2]string{
 	{"The same, with an unknown error", "outage 3h unknown"},
 	{"An outage of 20 minutes at the start", "outage 20m at start system"},
 	{"4% of attempts hang", "chance hang"},
+	{"One configuration always hangs", "one always hangs"},
+	{"One trial is 50 times slower", "50x slower printing"},
+	{"The same, and trials print only at their end", "50x slower silent"},
 }
 
 // The manual's table and summary are generated from the golden file. With -update, this test rewrites them.

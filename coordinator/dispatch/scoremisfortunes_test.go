@@ -81,6 +81,11 @@ func (f fate) epochsAfter(ran time.Duration) int64 {
 	return epochs
 }
 
+// timeOfEpoch returns how long after its start the attempt prints an epoch.
+func (f fate) timeOfEpoch(epoch int64) time.Duration {
+	return scaleDuration(f.length, (1-f.evaluation)*float64(epoch)/scoreEpochs)
+}
+
 // failAtOnce makes the attempt fail before its first epoch, unless it does so already.
 func (f *fate) failAtOnce(rng *rand.Rand, err string) {
 	if f.err == "" || f.share > 0.01 {
@@ -289,6 +294,7 @@ func misfortunes() []misfortune {
 	add("50x slower printing", kindHarmless, scoreGrid, slowVictim(50))
 	add("50x slower silent", kindHarmless, scoreGrid, slowVictim(50), printsOnlyAtEnd)
 	add("5x slower, long evaluation", kindHarmless, scoreGrid, slowVictim(5), evaluatesLong)
+	add("50x slower, long evaluation", kindHarmless, scoreGrid, slowVictim(50), evaluatesLong)
 
 	add("invalid block", kindInvalid, scoreGrid, invalidBlock)
 	add("invalid corner", kindInvalid, scoreGrid, invalidIf(func(_ *luck, trial int64) bool { return trial >= scoreBlockSize && trial%scoreBlockSize >= 8 }))

@@ -20,6 +20,8 @@ const (
 	minFailuresBeforeRestart = 3
 	// maxNightSteps ends a night in which the dispatcher wakes without end.
 	maxNightSteps = 100_000
+	// nightActivityInterval is longer than that of real workers, which would be most of the computation.
+	nightActivityInterval = 2 * time.Minute
 )
 
 // clusterShape is a column of the scorecard.
@@ -55,6 +57,8 @@ type nightAttempt struct {
 	began, ends time.Duration
 	prunedAt    time.Duration // when the pruner will ask to stop it
 	outcome     sweeps.Outcome
+	pace        sweeps.Pace
+	isHung      bool // by the rule for hangs
 }
 
 // night is one unattended sweep. It plays the workers, the store, the search and the pruner.
@@ -75,6 +79,7 @@ type night struct {
 
 	failedInOutage map[int64]bool
 	isTrained      map[int64]bool // the latest attempt has trained as far as it should
+	finished       sweeps.FinishedTrials
 	hasRestarted   bool
 	wastedTime     time.Duration
 	result         score
@@ -103,7 +108,7 @@ func runNight(t *testing.T, m misfortune, shape clusterShape, seed uint64) score
 		if n.record().State.Terminal() || staysPaused || n.now >= deadline {
 			return n.finalScore()
 		}
-		n.advanceTo(min(deadline, n.nextEvent()))
+		n.advanceTo(n.measureUntil(min(deadline, n.nextEvent())))
 	}
 	n.must(fmt.Errorf("the dispatcher still wakes after %d steps", maxNightSteps))
 	return score{}
@@ -204,6 +209,11 @@ func (n *night) commit(changes Changes) {
 		n.must(n.store.writeSweeps(changes.Sweeps))
 	}
 	n.store.writeTrials(changes.Trials)
+	for _, t := range changes.Trials {
+		if t.Sweep == scoredSweep {
+			n.finished.Add(t)
+		}
+	}
 	for _, sw := range changes.Sweeps {
 		isExcluded := slices.ContainsFunc(sw.Exclusions, func(x sweeps.Exclusion) bool { return n.isHealthy(x.Name) })
 		losesGPU := slices.ContainsFunc(sw.GPUFaults, func(f sweeps.GPUFault) bool { return n.isHealthy(f.Worker) })
@@ -289,6 +299,32 @@ func (n *night) nextEvent() time.Duration {
 	return next
 }
 
+// measureUntil plays the workers' measurements of silence up to the next event. It returns that time, or an earlier one at which an attempt
+// begins to count as hung. It skips the rows whose attempts neither hang nor are slow.
+func (n *night) measureUntil(next time.Duration) time.Duration {
+	if n.misfortune.kind != kindHang && n.misfortune.kind != kindHarmless {
+		return next
+	}
+	for at := n.now.Truncate(nightActivityInterval) + nightActivityInterval; at < next; at += nightActivityInterval {
+		for _, a := range n.running {
+			if a.Ref.Sweep != scoredSweep || a.isHung {
+				continue
+			}
+			age, metrics := at-a.began, map[string]sweeps.Summary{}
+			epochs := a.epochsAfter(age)
+			if epochs > 0 {
+				metrics["loss"] = sweeps.Summary{Count: epochs, LastStep: epochs}
+			}
+			a.pace = a.pace.Update(sweeps.Activity{Age: age, Silence: age - a.timeOfEpoch(epochs)}, metrics)
+			a.isHung = a.pace.IsHung(n.finished, "loss", nil)
+			if a.isHung {
+				next = at
+			}
+		}
+	}
+	return next
+}
+
 func (n *night) advanceTo(next time.Duration) {
 	n.now = next
 	n.step(Tick{})
@@ -296,6 +332,8 @@ func (n *night) advanceTo(next time.Duration) {
 		switch {
 		case a.ends <= n.now:
 			n.exit(a)
+		case a.isHung:
+			n.step(AttemptHung{Ref: a.Ref, Message: sweeps.SilenceMessage + "long"})
 		case a.prunedAt <= n.now:
 			const reason = "worse than the median"
 			a.prunedAt = forever

@@ -82,13 +82,18 @@ func LastOutput(t *sweeps.Trial, now, at time.Time, line string) string {
 	return fmt.Sprintf("its last output was %s ago: %q", formatDuration(now.Sub(at)), line)
 }
 
-// Silence says that a trial may hang, because nothing came of it for a while. line is the last one that it printed.
-func Silence(sw *sweeps.Sweep, t *sweeps.Trial, since time.Duration, line string) string {
-	text := fmt.Sprintf("trial %d may hang: it has printed and reported nothing for %s", t.Index, formatDuration(since))
+// Hang says why a trial may hang, after the words "trial N". line is the last one that it printed.
+func Hang(sw *sweeps.Sweep, t *sweeps.Trial, pace sweeps.Pace, isSilent bool, line string) string {
+	text := fmt.Sprintf("may hang: it has run ten times as long as any finished trial, and has reported no new step for %s", formatDuration(pace.SinceLastStep()))
+	hint := fmt.Sprintf("see `swath logs %[1]s/%[2]d`. `swath stop %[1]s/%[2]d` stops it", sw.Name, t.Index)
+	if isSilent {
+		text = "may hang: it has printed and reported nothing for " + formatDuration(pace.Silence)
+		hint += ", and `silence_timeout: 1h` in the sweep file stops all such trials"
+	}
 	if line != "" {
 		text += fmt.Sprintf("; its last line is %q", line)
 	}
-	return text + fmt.Sprintf("; hint: see `swath logs %[1]s/%[2]d`. `swath stop %[1]s/%[2]d` stops it, and `silence_timeout: 1h` in the sweep file stops all such trials", sw.Name, t.Index)
+	return text + "; hint: " + hint
 }
 
 // LastLine returns the last line that has text. A progress bar writes its line anew, so only the last version counts.

@@ -177,7 +177,7 @@ func (c Channel) webhookBody(m Message) (mediaType string, body []byte) {
 //
 // The shell command of a notification channel gets the message on its standard input, and these variables:
 //
-//	SWATH_NEWS_EVENT  The event: `ended`, `paused`, `waiting`, `failed`, `better`, `backup` or `test`.
+//	SWATH_NEWS_EVENT  The event: `ended`, `paused`, `waiting`, `hanging`, `failed`, `better`, `backup` or `test`.
 //	SWATH_NEWS_SWEEP  The sweep's name. It is empty if the event concerns the coordinator.
 //	SWATH_NEWS_STATE  The sweep's state.
 //	SWATH_NEWS_BY     The user who submitted the sweep, if known.

@@ -89,6 +89,30 @@ func TestABetterTrialIsTold(t *testing.T) {
 	}
 }
 
+func TestAHangIsNotifiedOnce(t *testing.T) {
+	mail := filepath.Join(t.TempDir(), "mail")
+	channel, err := ParseChannel(`echo $SWATH_NEWS_EVENT >> ` + mail)
+	if err != nil {
+		t.Fatal(err)
+	}
+	n := New(map[string]Channel{"mail": channel}, slog.New(slog.DiscardHandler))
+	n.sendCtx = t.Context()
+	sw := &sweeps.Sweep{Name: "a", File: "a.yaml", Source: []byte("method: grid\nnotify: mail\nparameters: {x: {values: [1]}}\ncommand: [train]\n")}
+	notified := map[int64]bool{}
+	for _, w := range []sweeps.Warning{
+		{Kind: sweeps.WarnSilent, Trial: 1, Problem: "may hang for 5m"},
+		{Kind: sweeps.WarnSilent, Trial: 1, Problem: "may hang for 6m"},
+		{Kind: sweeps.WarnSilent, Trial: 2, Problem: "may hang for 5m"},
+		{Kind: sweeps.WarnRemark, Trial: 3, Problem: "another kind"},
+	} {
+		n.notifyNewHangs(&sweeps.SweepStatus{Sweep: sw, AllWarnings: sweeps.Warnings{w}}, notified)
+	}
+	n.deliveries.Wait()
+	if text, err := os.ReadFile(mail); err != nil || string(text) != "hanging\nhanging\n" {
+		t.Errorf("the events are %q (%v), want one for each of two trials", text, err)
+	}
+}
+
 func TestAnOutageIsNotifiedOnce(t *testing.T) {
 	mail := filepath.Join(t.TempDir(), "mail")
 	channel, err := ParseChannel(`echo $SWATH_NEWS_EVENT >> ` + mail)

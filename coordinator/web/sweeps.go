@@ -40,6 +40,8 @@ type sweepSummary struct {
 	HasSnapshot bool `json:"snapshot,omitempty"`
 	// OutOfTime says that the sweep is cancelled because it used up its time limit, which is no failure.
 	OutOfTime bool `json:"out_of_time,omitempty"`
+	// MayHang says that a trial may hang, so that pages estimate no time.
+	MayHang bool `json:"may_hang,omitempty"`
 	// IdleSeconds is the time between the sweep's creation and its end, or now, in which none of its trials ran.
 	IdleSeconds float64 `json:"idle_seconds"`
 }
@@ -63,6 +65,7 @@ func labelsOf(file *spec.Spec) labels {
 
 func summaryOf(st *sweeps.SweepStatus) sweepSummary {
 	s := sweepSummary{Sweep: apijson.FromSweep(st), WaitingTrials: st.Counts.Pending(), WorkDir: st.WorkDir, HasSnapshot: st.Code.Digest != ""}
+	s.MayHang = st.AllWarnings.Has(sweeps.WarnSilent)
 	if ran := st.RunTime + st.EarlierRunTime; ran > 0 || !st.State.Terminal() { // an imported sweep has no run time
 		s.IdleSeconds = max(0, cmp.Or(st.Ended, time.Now()).Sub(st.Created)-ran).Seconds()
 	}

@@ -137,7 +137,7 @@ func TestMessagesRoundTrip(t *testing.T) {
 			GPUs: map[sweeps.AttemptRef][]sweeps.GPUShare{ref: {{GPU: "GPU-a", Part: 500_000, Memory: 5 << 30}}},
 		},
 		Offer{GPUs: gpus, Note: "n"}, Offer{},
-		Heartbeat{}, Heartbeat{[]Usage{{ref, []sweeps.Point{{Metric: sweeps.UsageCPU, Step: 5, Value: 1.5, Time: time.Unix(1, 0).UTC(), Anew: true}}}}}, Started{ref, time.Second, nil}, Started{ref, 0, run}, Started{ref, 0, &sweeps.Provenance{ID: "r"}},
+		Heartbeat{}, Heartbeat{[]Usage{{ref, []sweeps.Point{{Metric: sweeps.UsageCPU, Step: 5, Value: 1.5, Time: time.Unix(1, 0).UTC(), Anew: true}}}}, []sweeps.Activity{{Ref: ref, Age: time.Hour, Silence: time.Minute}}}, Started{ref, time.Second, nil}, Started{ref, 0, run}, Started{ref, 0, &sweeps.Provenance{ID: "r"}},
 		Points{ref, 5, []sweeps.Point{{Metric: "loss", Step: -1, Value: math.Inf(1), Time: at}, {Metric: "x", Step: 1 << 40, Value: 0.1}}, source, sweeps.LineKind{Metric: "loss", Rank: 3, Replaced: 2, Logged: true, Reported: true}, "advice", new(true), "no driver"},
 		LogChunk{ref, Stderr, 99, []byte("a\x00b")}, LogChunk{ref, Stdout, 0, []byte("x")},
 		Exited{ref, sweeps.Outcome{Class: sweeps.ClassOOM, ExitCode: 137, Message: "m", Hint: sweeps.RemarkHint("h"), Source: &printed}, time.Hour, time.Minute, run}, Leaving{}, Refuse{"its disk is full"}, Refuse{}, Returned{ref}, Preparing{ref, "its data"},

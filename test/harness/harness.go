@@ -10,10 +10,12 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"swath/cli"
 	"swath/cli/home"
 	"swath/internal/testutil"
+	"swath/sweeps"
 	"swath/trainer/fake"
 	"swath/trainer/protocol"
 	"swath/worker"
@@ -25,6 +27,9 @@ const AsProgram = "TEST_SWATH_PROGRAM"
 
 // LogLimit is the environment variable that lowers a worker's log limit, in bytes, so that a test need not print 64 MiB to exceed it.
 const LogLimit = "TEST_SWATH_LOG_LIMIT"
+
+// HangMinute is the environment variable with the duration that stands for a minute in the rules on hung trials.
+const HangMinute = "TEST_SWATH_HANG_MINUTE"
 
 // scratchDir is a temporary directory of this run. It contains the home of commands that specify none.
 var scratchDir string
@@ -39,6 +44,9 @@ func Main(m *testing.M, address string, env ...string) {
 	home.RestartWait = 0 // many tests expect an unreachable coordinator; package home tests the retries
 	if limit, err := strconv.ParseInt(os.Getenv(LogLimit), 10, 64); err == nil {
 		worker.DefaultLogLimit = limit
+	}
+	if minute, err := time.ParseDuration(os.Getenv(HangMinute)); err == nil {
+		sweeps.HangMinute = minute
 	}
 	switch {
 	case protocol.Attempted() && len(os.Args) > 1 && os.Args[1] == "fake":

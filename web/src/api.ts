@@ -19,6 +19,7 @@ export interface Sweep {
   waiting: number
   reason?: string | undefined
   why?: string | undefined // why it waits: none of its trials runs, or they keep crashing
+  may_hang?: boolean | undefined // a running trial may hang
   out_of_time?: boolean | undefined // it is cancelled because it used up its time limit
   idle_seconds: number // the part of its age in which no trial ran
   created: string

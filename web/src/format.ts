@@ -220,7 +220,7 @@ export function formatElapsedAndRemaining(sweep: Sweep, coordinatorIsRunning: bo
   const seconds = Math.max(0, age - sweep.idle_seconds)
   const ended = sweep.finished + sweep.failed + sweep.cancelled - sweep.reused
   const left = sweep.total - sweep.finished - sweep.failed - sweep.cancelled
-  const isProgressing = sweep.state === 'running' && !sweep.why
+  const isProgressing = sweep.state === 'running' && !sweep.why && !sweep.may_hang
   const rest =
     isProgressing && sweep.total > 0 && ended >= 3 && left > 0
       ? `, about ${formatDuration((seconds / ended) * left)} left`

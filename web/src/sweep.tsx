@@ -62,6 +62,7 @@ const clearedFields: Partial<SweepDetails> = {
   out_of_time: undefined,
   reason: undefined,
   why: undefined,
+  may_hang: undefined,
 }
 
 // progressOf identifies the state of a sweep's results. Its end counts, even if the last trial did not finish.

@@ -412,4 +412,5 @@ test('a sweep that waits has no estimate of the time left', () => {
   const sweep = { ...counts, state: 'running', created: new Date(0).toISOString(), idle_seconds: 0 }
   assert.match(formatElapsedAndRemaining(sweep, true, 40_000), /left$/)
   assert.doesNotMatch(formatElapsedAndRemaining({ ...sweep, why: 'no worker is connected' }, true, 40_000), /left/)
+  assert.doesNotMatch(formatElapsedAndRemaining({ ...sweep, may_hang: true }, true, 40_000), /left/)
 })

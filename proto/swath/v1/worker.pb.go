@@ -991,7 +991,9 @@ type Heartbeat struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// usage is what attempts have used of the machine since the last such message. It is sent once: what a broken connection loses is
 	// missing from the curves. Older coordinators ignore it.
-	Usage         []*Usage `protobuf:"bytes,1,rep,name=usage,proto3" json:"usage,omitempty"`
+	Usage []*Usage `protobuf:"bytes,1,rep,name=usage,proto3" json:"usage,omitempty"`
+	// activities are the latest measurements of running attempts. Older coordinators ignore them.
+	Activities    []*Activity `protobuf:"bytes,2,rep,name=activities,proto3" json:"activities,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1033,6 +1035,74 @@ func (x *Heartbeat) GetUsage() []*Usage {
 	return nil
 }
 
+func (x *Heartbeat) GetActivities() []*Activity {
+	if x != nil {
+		return x.Activities
+	}
+	return nil
+}
+
+// Activity tells the coordinator whether an attempt may hang. Its times count only while the worker's machine is awake.
+type Activity struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ref           *AttemptRef            `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
+	Age           *durationpb.Duration   `protobuf:"bytes,2,opt,name=age,proto3" json:"age,omitempty"`         // since the agent started or adopted the attempt
+	Silence       *durationpb.Duration   `protobuf:"bytes,3,opt,name=silence,proto3" json:"silence,omitempty"` // since the attempt last printed or reported something
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Activity) Reset() {
+	*x = Activity{}
+	mi := &file_swath_v1_worker_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Activity) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Activity) ProtoMessage() {}
+
+func (x *Activity) ProtoReflect() protoreflect.Message {
+	mi := &file_swath_v1_worker_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Activity.ProtoReflect.Descriptor instead.
+func (*Activity) Descriptor() ([]byte, []int) {
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *Activity) GetRef() *AttemptRef {
+	if x != nil {
+		return x.Ref
+	}
+	return nil
+}
+
+func (x *Activity) GetAge() *durationpb.Duration {
+	if x != nil {
+		return x.Age
+	}
+	return nil
+}
+
+func (x *Activity) GetSilence() *durationpb.Duration {
+	if x != nil {
+		return x.Silence
+	}
+	return nil
+}
+
 // Usage is what an attempt has used of its machine: points of the series system.cpu, system.memory and so on. Steps are seconds since
 // the start of the attempt.
 type Usage struct {
@@ -1045,7 +1115,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_swath_v1_worker_proto_msgTypes[8]
+	mi := &file_swath_v1_worker_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1057,7 +1127,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[8]
+	mi := &file_swath_v1_worker_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1070,7 +1140,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{8}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Usage) GetRef() *AttemptRef {
@@ -1139,7 +1209,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_swath_v1_worker_proto_msgTypes[9]
+	mi := &file_swath_v1_worker_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1151,7 +1221,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[9]
+	mi := &file_swath_v1_worker_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1164,7 +1234,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{9}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Task) GetId() int64 {
@@ -1450,7 +1520,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_swath_v1_worker_proto_msgTypes[10]
+	mi := &file_swath_v1_worker_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1462,7 +1532,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[10]
+	mi := &file_swath_v1_worker_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1475,7 +1545,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{10}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Start) GetRef() *AttemptRef {
@@ -1635,7 +1705,7 @@ type RequestFileReport struct {
 
 func (x *RequestFileReport) Reset() {
 	*x = RequestFileReport{}
-	mi := &file_swath_v1_worker_proto_msgTypes[11]
+	mi := &file_swath_v1_worker_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1647,7 +1717,7 @@ func (x *RequestFileReport) String() string {
 func (*RequestFileReport) ProtoMessage() {}
 
 func (x *RequestFileReport) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[11]
+	mi := &file_swath_v1_worker_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1660,7 +1730,7 @@ func (x *RequestFileReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestFileReport.ProtoReflect.Descriptor instead.
 func (*RequestFileReport) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{11}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{12}
 }
 
 // RequestSharedReport asks the worker to call ReportSharedStorage. It is sent only to workers that have done so in this session.
@@ -1672,7 +1742,7 @@ type RequestSharedReport struct {
 
 func (x *RequestSharedReport) Reset() {
 	*x = RequestSharedReport{}
-	mi := &file_swath_v1_worker_proto_msgTypes[12]
+	mi := &file_swath_v1_worker_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1684,7 +1754,7 @@ func (x *RequestSharedReport) String() string {
 func (*RequestSharedReport) ProtoMessage() {}
 
 func (x *RequestSharedReport) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[12]
+	mi := &file_swath_v1_worker_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1697,7 +1767,7 @@ func (x *RequestSharedReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestSharedReport.ProtoReflect.Descriptor instead.
 func (*RequestSharedReport) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{12}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{13}
 }
 
 // RequestChunk asks the worker to call SupplyChunk with a part of a checkpoint that the coordinator cannot read. It is sent only to
@@ -1713,7 +1783,7 @@ type RequestChunk struct {
 
 func (x *RequestChunk) Reset() {
 	*x = RequestChunk{}
-	mi := &file_swath_v1_worker_proto_msgTypes[13]
+	mi := &file_swath_v1_worker_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1725,7 +1795,7 @@ func (x *RequestChunk) String() string {
 func (*RequestChunk) ProtoMessage() {}
 
 func (x *RequestChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[13]
+	mi := &file_swath_v1_worker_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1738,7 +1808,7 @@ func (x *RequestChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestChunk.ProtoReflect.Descriptor instead.
 func (*RequestChunk) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{13}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RequestChunk) GetId() uint64 {
@@ -1777,7 +1847,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_swath_v1_worker_proto_msgTypes[14]
+	mi := &file_swath_v1_worker_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1789,7 +1859,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[14]
+	mi := &file_swath_v1_worker_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1802,7 +1872,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{14}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Group) GetRank() int32 {
@@ -1850,7 +1920,7 @@ type Stop struct {
 
 func (x *Stop) Reset() {
 	*x = Stop{}
-	mi := &file_swath_v1_worker_proto_msgTypes[15]
+	mi := &file_swath_v1_worker_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1862,7 +1932,7 @@ func (x *Stop) String() string {
 func (*Stop) ProtoMessage() {}
 
 func (x *Stop) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[15]
+	mi := &file_swath_v1_worker_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1875,7 +1945,7 @@ func (x *Stop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stop.ProtoReflect.Descriptor instead.
 func (*Stop) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{15}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Stop) GetRef() *AttemptRef {
@@ -1918,7 +1988,7 @@ type Recall struct {
 
 func (x *Recall) Reset() {
 	*x = Recall{}
-	mi := &file_swath_v1_worker_proto_msgTypes[16]
+	mi := &file_swath_v1_worker_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1930,7 +2000,7 @@ func (x *Recall) String() string {
 func (*Recall) ProtoMessage() {}
 
 func (x *Recall) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[16]
+	mi := &file_swath_v1_worker_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1943,7 +2013,7 @@ func (x *Recall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recall.ProtoReflect.Descriptor instead.
 func (*Recall) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{16}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Recall) GetRef() *AttemptRef {
@@ -1963,7 +2033,7 @@ type Returned struct {
 
 func (x *Returned) Reset() {
 	*x = Returned{}
-	mi := &file_swath_v1_worker_proto_msgTypes[17]
+	mi := &file_swath_v1_worker_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1975,7 +2045,7 @@ func (x *Returned) String() string {
 func (*Returned) ProtoMessage() {}
 
 func (x *Returned) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[17]
+	mi := &file_swath_v1_worker_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1988,7 +2058,7 @@ func (x *Returned) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Returned.ProtoReflect.Descriptor instead.
 func (*Returned) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{17}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Returned) GetRef() *AttemptRef {
@@ -2009,7 +2079,7 @@ type Forget struct {
 
 func (x *Forget) Reset() {
 	*x = Forget{}
-	mi := &file_swath_v1_worker_proto_msgTypes[18]
+	mi := &file_swath_v1_worker_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2021,7 +2091,7 @@ func (x *Forget) String() string {
 func (*Forget) ProtoMessage() {}
 
 func (x *Forget) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[18]
+	mi := &file_swath_v1_worker_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2034,7 +2104,7 @@ func (x *Forget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forget.ProtoReflect.Descriptor instead.
 func (*Forget) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{18}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Forget) GetRef() *AttemptRef {
@@ -2057,7 +2127,7 @@ type Started struct {
 
 func (x *Started) Reset() {
 	*x = Started{}
-	mi := &file_swath_v1_worker_proto_msgTypes[19]
+	mi := &file_swath_v1_worker_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2069,7 +2139,7 @@ func (x *Started) String() string {
 func (*Started) ProtoMessage() {}
 
 func (x *Started) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[19]
+	mi := &file_swath_v1_worker_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2082,7 +2152,7 @@ func (x *Started) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Started.ProtoReflect.Descriptor instead.
 func (*Started) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{19}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Started) GetRef() *AttemptRef {
@@ -2136,7 +2206,7 @@ type Run struct {
 
 func (x *Run) Reset() {
 	*x = Run{}
-	mi := &file_swath_v1_worker_proto_msgTypes[20]
+	mi := &file_swath_v1_worker_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2148,7 +2218,7 @@ func (x *Run) String() string {
 func (*Run) ProtoMessage() {}
 
 func (x *Run) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[20]
+	mi := &file_swath_v1_worker_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2161,7 +2231,7 @@ func (x *Run) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Run.ProtoReflect.Descriptor instead.
 func (*Run) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{20}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Run) GetId() string {
@@ -2291,7 +2361,7 @@ type RunFiles struct {
 
 func (x *RunFiles) Reset() {
 	*x = RunFiles{}
-	mi := &file_swath_v1_worker_proto_msgTypes[21]
+	mi := &file_swath_v1_worker_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2303,7 +2373,7 @@ func (x *RunFiles) String() string {
 func (*RunFiles) ProtoMessage() {}
 
 func (x *RunFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[21]
+	mi := &file_swath_v1_worker_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2316,7 +2386,7 @@ func (x *RunFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunFiles.ProtoReflect.Descriptor instead.
 func (*RunFiles) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{21}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RunFiles) GetSources() string {
@@ -2374,7 +2444,7 @@ type FileChange struct {
 
 func (x *FileChange) Reset() {
 	*x = FileChange{}
-	mi := &file_swath_v1_worker_proto_msgTypes[22]
+	mi := &file_swath_v1_worker_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2386,7 +2456,7 @@ func (x *FileChange) String() string {
 func (*FileChange) ProtoMessage() {}
 
 func (x *FileChange) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[22]
+	mi := &file_swath_v1_worker_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2399,7 +2469,7 @@ func (x *FileChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileChange.ProtoReflect.Descriptor instead.
 func (*FileChange) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{22}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *FileChange) GetPath() string {
@@ -2449,7 +2519,7 @@ type Points struct {
 
 func (x *Points) Reset() {
 	*x = Points{}
-	mi := &file_swath_v1_worker_proto_msgTypes[23]
+	mi := &file_swath_v1_worker_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2461,7 +2531,7 @@ func (x *Points) String() string {
 func (*Points) ProtoMessage() {}
 
 func (x *Points) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[23]
+	mi := &file_swath_v1_worker_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2474,7 +2544,7 @@ func (x *Points) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Points.ProtoReflect.Descriptor instead.
 func (*Points) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{23}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Points) GetRef() *AttemptRef {
@@ -2544,7 +2614,7 @@ type PointsAck struct {
 
 func (x *PointsAck) Reset() {
 	*x = PointsAck{}
-	mi := &file_swath_v1_worker_proto_msgTypes[24]
+	mi := &file_swath_v1_worker_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2556,7 +2626,7 @@ func (x *PointsAck) String() string {
 func (*PointsAck) ProtoMessage() {}
 
 func (x *PointsAck) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[24]
+	mi := &file_swath_v1_worker_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2569,7 +2639,7 @@ func (x *PointsAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PointsAck.ProtoReflect.Descriptor instead.
 func (*PointsAck) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{24}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PointsAck) GetRef() *AttemptRef {
@@ -2599,7 +2669,7 @@ type LogChunk struct {
 
 func (x *LogChunk) Reset() {
 	*x = LogChunk{}
-	mi := &file_swath_v1_worker_proto_msgTypes[25]
+	mi := &file_swath_v1_worker_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2611,7 +2681,7 @@ func (x *LogChunk) String() string {
 func (*LogChunk) ProtoMessage() {}
 
 func (x *LogChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[25]
+	mi := &file_swath_v1_worker_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2624,7 +2694,7 @@ func (x *LogChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogChunk.ProtoReflect.Descriptor instead.
 func (*LogChunk) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{25}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *LogChunk) GetRef() *AttemptRef {
@@ -2667,7 +2737,7 @@ type LogAck struct {
 
 func (x *LogAck) Reset() {
 	*x = LogAck{}
-	mi := &file_swath_v1_worker_proto_msgTypes[26]
+	mi := &file_swath_v1_worker_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2679,7 +2749,7 @@ func (x *LogAck) String() string {
 func (*LogAck) ProtoMessage() {}
 
 func (x *LogAck) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[26]
+	mi := &file_swath_v1_worker_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2692,7 +2762,7 @@ func (x *LogAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogAck.ProtoReflect.Descriptor instead.
 func (*LogAck) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{26}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *LogAck) GetRef() *AttemptRef {
@@ -2732,7 +2802,7 @@ type Exited struct {
 
 func (x *Exited) Reset() {
 	*x = Exited{}
-	mi := &file_swath_v1_worker_proto_msgTypes[27]
+	mi := &file_swath_v1_worker_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2744,7 +2814,7 @@ func (x *Exited) String() string {
 func (*Exited) ProtoMessage() {}
 
 func (x *Exited) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[27]
+	mi := &file_swath_v1_worker_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2757,7 +2827,7 @@ func (x *Exited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Exited.ProtoReflect.Descriptor instead.
 func (*Exited) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{27}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Exited) GetRef() *AttemptRef {
@@ -2807,7 +2877,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_swath_v1_worker_proto_msgTypes[28]
+	mi := &file_swath_v1_worker_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2819,7 +2889,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[28]
+	mi := &file_swath_v1_worker_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2832,7 +2902,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{28}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Hold) GetReason() string {
@@ -2854,7 +2924,7 @@ type Preparing struct {
 
 func (x *Preparing) Reset() {
 	*x = Preparing{}
-	mi := &file_swath_v1_worker_proto_msgTypes[29]
+	mi := &file_swath_v1_worker_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2866,7 +2936,7 @@ func (x *Preparing) String() string {
 func (*Preparing) ProtoMessage() {}
 
 func (x *Preparing) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[29]
+	mi := &file_swath_v1_worker_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2879,7 +2949,7 @@ func (x *Preparing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Preparing.ProtoReflect.Descriptor instead.
 func (*Preparing) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{29}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Preparing) GetRef() *AttemptRef {
@@ -2905,7 +2975,7 @@ type Drain struct {
 
 func (x *Drain) Reset() {
 	*x = Drain{}
-	mi := &file_swath_v1_worker_proto_msgTypes[30]
+	mi := &file_swath_v1_worker_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2917,7 +2987,7 @@ func (x *Drain) String() string {
 func (*Drain) ProtoMessage() {}
 
 func (x *Drain) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[30]
+	mi := &file_swath_v1_worker_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2930,7 +3000,7 @@ func (x *Drain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drain.ProtoReflect.Descriptor instead.
 func (*Drain) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{30}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{31}
 }
 
 var File_swath_v1_worker_proto protoreflect.FileDescriptor
@@ -3012,9 +3082,16 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x05lease\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x05lease\x12\x12\n" +
 	"\x04home\x18\x03 \x01(\tR\x04home\x12\x12\n" +
 	"\x04term\x18\x04 \x01(\x03R\x04term\x12 \n" +
-	"\vcoordinator\x18\x05 \x01(\tR\vcoordinator\"2\n" +
+	"\vcoordinator\x18\x05 \x01(\tR\vcoordinator\"f\n" +
 	"\tHeartbeat\x12%\n" +
-	"\x05usage\x18\x01 \x03(\v2\x0f.swath.v1.UsageR\x05usage\"X\n" +
+	"\x05usage\x18\x01 \x03(\v2\x0f.swath.v1.UsageR\x05usage\x122\n" +
+	"\n" +
+	"activities\x18\x02 \x03(\v2\x12.swath.v1.ActivityR\n" +
+	"activities\"\x94\x01\n" +
+	"\bActivity\x12&\n" +
+	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12+\n" +
+	"\x03age\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x03age\x123\n" +
+	"\asilence\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\asilence\"X\n" +
 	"\x05Usage\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12'\n" +
 	"\x06points\x18\x02 \x03(\v2\x0f.swath.v1.PointR\x06points\"\x8e\t\n" +
@@ -3195,7 +3272,7 @@ func file_swath_v1_worker_proto_rawDescGZIP() []byte {
 	return file_swath_v1_worker_proto_rawDescData
 }
 
-var file_swath_v1_worker_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
+var file_swath_v1_worker_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
 var file_swath_v1_worker_proto_goTypes = []any{
 	(*SessionRequest)(nil),        // 0: swath.v1.SessionRequest
 	(*SessionResponse)(nil),       // 1: swath.v1.SessionResponse
@@ -3205,138 +3282,143 @@ var file_swath_v1_worker_proto_goTypes = []any{
 	(*Offer)(nil),                 // 5: swath.v1.Offer
 	(*Welcome)(nil),               // 6: swath.v1.Welcome
 	(*Heartbeat)(nil),             // 7: swath.v1.Heartbeat
-	(*Usage)(nil),                 // 8: swath.v1.Usage
-	(*Task)(nil),                  // 9: swath.v1.Task
-	(*Start)(nil),                 // 10: swath.v1.Start
-	(*RequestFileReport)(nil),     // 11: swath.v1.RequestFileReport
-	(*RequestSharedReport)(nil),   // 12: swath.v1.RequestSharedReport
-	(*RequestChunk)(nil),          // 13: swath.v1.RequestChunk
-	(*Group)(nil),                 // 14: swath.v1.Group
-	(*Stop)(nil),                  // 15: swath.v1.Stop
-	(*Recall)(nil),                // 16: swath.v1.Recall
-	(*Returned)(nil),              // 17: swath.v1.Returned
-	(*Forget)(nil),                // 18: swath.v1.Forget
-	(*Started)(nil),               // 19: swath.v1.Started
-	(*Run)(nil),                   // 20: swath.v1.Run
-	(*RunFiles)(nil),              // 21: swath.v1.RunFiles
-	(*FileChange)(nil),            // 22: swath.v1.FileChange
-	(*Points)(nil),                // 23: swath.v1.Points
-	(*PointsAck)(nil),             // 24: swath.v1.PointsAck
-	(*LogChunk)(nil),              // 25: swath.v1.LogChunk
-	(*LogAck)(nil),                // 26: swath.v1.LogAck
-	(*Exited)(nil),                // 27: swath.v1.Exited
-	(*Hold)(nil),                  // 28: swath.v1.Hold
-	(*Preparing)(nil),             // 29: swath.v1.Preparing
-	(*Drain)(nil),                 // 30: swath.v1.Drain
-	nil,                           // 31: swath.v1.Hello.LabelsEntry
-	nil,                           // 32: swath.v1.Task.EnvEntry
-	(*Resources)(nil),             // 33: swath.v1.Resources
-	(*AttemptRef)(nil),            // 34: swath.v1.AttemptRef
-	(*Gpu)(nil),                   // 35: swath.v1.Gpu
-	(*GpuShare)(nil),              // 36: swath.v1.GpuShare
-	(*durationpb.Duration)(nil),   // 37: google.protobuf.Duration
-	(*Point)(nil),                 // 38: swath.v1.Point
-	(*Code)(nil),                  // 39: swath.v1.Code
-	(*MetricRule)(nil),            // 40: swath.v1.MetricRule
-	(*Data)(nil),                  // 41: swath.v1.Data
-	(*SourceText)(nil),            // 42: swath.v1.SourceText
-	(*timestamppb.Timestamp)(nil), // 43: google.protobuf.Timestamp
-	(*Checkpoint)(nil),            // 44: swath.v1.Checkpoint
-	(*SharedCopy)(nil),            // 45: swath.v1.SharedCopy
-	(*MetricSource)(nil),          // 46: swath.v1.MetricSource
-	(*LineKind)(nil),              // 47: swath.v1.LineKind
-	(LogStream)(0),                // 48: swath.v1.LogStream
-	(*Outcome)(nil),               // 49: swath.v1.Outcome
+	(*Activity)(nil),              // 8: swath.v1.Activity
+	(*Usage)(nil),                 // 9: swath.v1.Usage
+	(*Task)(nil),                  // 10: swath.v1.Task
+	(*Start)(nil),                 // 11: swath.v1.Start
+	(*RequestFileReport)(nil),     // 12: swath.v1.RequestFileReport
+	(*RequestSharedReport)(nil),   // 13: swath.v1.RequestSharedReport
+	(*RequestChunk)(nil),          // 14: swath.v1.RequestChunk
+	(*Group)(nil),                 // 15: swath.v1.Group
+	(*Stop)(nil),                  // 16: swath.v1.Stop
+	(*Recall)(nil),                // 17: swath.v1.Recall
+	(*Returned)(nil),              // 18: swath.v1.Returned
+	(*Forget)(nil),                // 19: swath.v1.Forget
+	(*Started)(nil),               // 20: swath.v1.Started
+	(*Run)(nil),                   // 21: swath.v1.Run
+	(*RunFiles)(nil),              // 22: swath.v1.RunFiles
+	(*FileChange)(nil),            // 23: swath.v1.FileChange
+	(*Points)(nil),                // 24: swath.v1.Points
+	(*PointsAck)(nil),             // 25: swath.v1.PointsAck
+	(*LogChunk)(nil),              // 26: swath.v1.LogChunk
+	(*LogAck)(nil),                // 27: swath.v1.LogAck
+	(*Exited)(nil),                // 28: swath.v1.Exited
+	(*Hold)(nil),                  // 29: swath.v1.Hold
+	(*Preparing)(nil),             // 30: swath.v1.Preparing
+	(*Drain)(nil),                 // 31: swath.v1.Drain
+	nil,                           // 32: swath.v1.Hello.LabelsEntry
+	nil,                           // 33: swath.v1.Task.EnvEntry
+	(*Resources)(nil),             // 34: swath.v1.Resources
+	(*AttemptRef)(nil),            // 35: swath.v1.AttemptRef
+	(*Gpu)(nil),                   // 36: swath.v1.Gpu
+	(*GpuShare)(nil),              // 37: swath.v1.GpuShare
+	(*durationpb.Duration)(nil),   // 38: google.protobuf.Duration
+	(*Point)(nil),                 // 39: swath.v1.Point
+	(*Code)(nil),                  // 40: swath.v1.Code
+	(*MetricRule)(nil),            // 41: swath.v1.MetricRule
+	(*Data)(nil),                  // 42: swath.v1.Data
+	(*SourceText)(nil),            // 43: swath.v1.SourceText
+	(*timestamppb.Timestamp)(nil), // 44: google.protobuf.Timestamp
+	(*Checkpoint)(nil),            // 45: swath.v1.Checkpoint
+	(*SharedCopy)(nil),            // 46: swath.v1.SharedCopy
+	(*MetricSource)(nil),          // 47: swath.v1.MetricSource
+	(*LineKind)(nil),              // 48: swath.v1.LineKind
+	(LogStream)(0),                // 49: swath.v1.LogStream
+	(*Outcome)(nil),               // 50: swath.v1.Outcome
 }
 var file_swath_v1_worker_proto_depIdxs = []int32{
 	2,  // 0: swath.v1.SessionRequest.hello:type_name -> swath.v1.Hello
 	7,  // 1: swath.v1.SessionRequest.heartbeat:type_name -> swath.v1.Heartbeat
-	19, // 2: swath.v1.SessionRequest.started:type_name -> swath.v1.Started
-	23, // 3: swath.v1.SessionRequest.points:type_name -> swath.v1.Points
-	25, // 4: swath.v1.SessionRequest.log:type_name -> swath.v1.LogChunk
-	27, // 5: swath.v1.SessionRequest.exited:type_name -> swath.v1.Exited
-	30, // 6: swath.v1.SessionRequest.drain:type_name -> swath.v1.Drain
-	17, // 7: swath.v1.SessionRequest.returned:type_name -> swath.v1.Returned
+	20, // 2: swath.v1.SessionRequest.started:type_name -> swath.v1.Started
+	24, // 3: swath.v1.SessionRequest.points:type_name -> swath.v1.Points
+	26, // 4: swath.v1.SessionRequest.log:type_name -> swath.v1.LogChunk
+	28, // 5: swath.v1.SessionRequest.exited:type_name -> swath.v1.Exited
+	31, // 6: swath.v1.SessionRequest.drain:type_name -> swath.v1.Drain
+	18, // 7: swath.v1.SessionRequest.returned:type_name -> swath.v1.Returned
 	5,  // 8: swath.v1.SessionRequest.offer:type_name -> swath.v1.Offer
-	28, // 9: swath.v1.SessionRequest.hold:type_name -> swath.v1.Hold
-	29, // 10: swath.v1.SessionRequest.preparing:type_name -> swath.v1.Preparing
+	29, // 9: swath.v1.SessionRequest.hold:type_name -> swath.v1.Hold
+	30, // 10: swath.v1.SessionRequest.preparing:type_name -> swath.v1.Preparing
 	6,  // 11: swath.v1.SessionResponse.welcome:type_name -> swath.v1.Welcome
-	10, // 12: swath.v1.SessionResponse.start:type_name -> swath.v1.Start
-	15, // 13: swath.v1.SessionResponse.stop:type_name -> swath.v1.Stop
-	18, // 14: swath.v1.SessionResponse.forget:type_name -> swath.v1.Forget
-	24, // 15: swath.v1.SessionResponse.points_ack:type_name -> swath.v1.PointsAck
-	26, // 16: swath.v1.SessionResponse.log_ack:type_name -> swath.v1.LogAck
-	16, // 17: swath.v1.SessionResponse.recall:type_name -> swath.v1.Recall
-	9,  // 18: swath.v1.SessionResponse.task:type_name -> swath.v1.Task
-	11, // 19: swath.v1.SessionResponse.request_file_report:type_name -> swath.v1.RequestFileReport
-	12, // 20: swath.v1.SessionResponse.request_shared_report:type_name -> swath.v1.RequestSharedReport
-	13, // 21: swath.v1.SessionResponse.request_chunk:type_name -> swath.v1.RequestChunk
-	33, // 22: swath.v1.Hello.total:type_name -> swath.v1.Resources
-	34, // 23: swath.v1.Hello.attempts:type_name -> swath.v1.AttemptRef
-	35, // 24: swath.v1.Hello.gpus:type_name -> swath.v1.Gpu
-	31, // 25: swath.v1.Hello.labels:type_name -> swath.v1.Hello.LabelsEntry
+	11, // 12: swath.v1.SessionResponse.start:type_name -> swath.v1.Start
+	16, // 13: swath.v1.SessionResponse.stop:type_name -> swath.v1.Stop
+	19, // 14: swath.v1.SessionResponse.forget:type_name -> swath.v1.Forget
+	25, // 15: swath.v1.SessionResponse.points_ack:type_name -> swath.v1.PointsAck
+	27, // 16: swath.v1.SessionResponse.log_ack:type_name -> swath.v1.LogAck
+	17, // 17: swath.v1.SessionResponse.recall:type_name -> swath.v1.Recall
+	10, // 18: swath.v1.SessionResponse.task:type_name -> swath.v1.Task
+	12, // 19: swath.v1.SessionResponse.request_file_report:type_name -> swath.v1.RequestFileReport
+	13, // 20: swath.v1.SessionResponse.request_shared_report:type_name -> swath.v1.RequestSharedReport
+	14, // 21: swath.v1.SessionResponse.request_chunk:type_name -> swath.v1.RequestChunk
+	34, // 22: swath.v1.Hello.total:type_name -> swath.v1.Resources
+	35, // 23: swath.v1.Hello.attempts:type_name -> swath.v1.AttemptRef
+	36, // 24: swath.v1.Hello.gpus:type_name -> swath.v1.Gpu
+	32, // 25: swath.v1.Hello.labels:type_name -> swath.v1.Hello.LabelsEntry
 	4,  // 26: swath.v1.Hello.held:type_name -> swath.v1.Held
 	3,  // 27: swath.v1.Hello.agent:type_name -> swath.v1.Agent
-	34, // 28: swath.v1.Held.ref:type_name -> swath.v1.AttemptRef
-	36, // 29: swath.v1.Held.gpus:type_name -> swath.v1.GpuShare
-	35, // 30: swath.v1.Offer.gpus:type_name -> swath.v1.Gpu
-	37, // 31: swath.v1.Welcome.heartbeat:type_name -> google.protobuf.Duration
-	37, // 32: swath.v1.Welcome.lease:type_name -> google.protobuf.Duration
-	8,  // 33: swath.v1.Heartbeat.usage:type_name -> swath.v1.Usage
-	34, // 34: swath.v1.Usage.ref:type_name -> swath.v1.AttemptRef
-	38, // 35: swath.v1.Usage.points:type_name -> swath.v1.Point
-	32, // 36: swath.v1.Task.env:type_name -> swath.v1.Task.EnvEntry
-	39, // 37: swath.v1.Task.code:type_name -> swath.v1.Code
-	33, // 38: swath.v1.Task.needs:type_name -> swath.v1.Resources
-	37, // 39: swath.v1.Task.timeout:type_name -> google.protobuf.Duration
-	40, // 40: swath.v1.Task.metrics:type_name -> swath.v1.MetricRule
-	37, // 41: swath.v1.Task.silence:type_name -> google.protobuf.Duration
-	41, // 42: swath.v1.Task.data:type_name -> swath.v1.Data
-	37, // 43: swath.v1.Task.grace:type_name -> google.protobuf.Duration
-	42, // 44: swath.v1.Task.sources:type_name -> swath.v1.SourceText
-	43, // 45: swath.v1.Task.sweep_created:type_name -> google.protobuf.Timestamp
-	34, // 46: swath.v1.Start.ref:type_name -> swath.v1.AttemptRef
-	39, // 47: swath.v1.Start.code:type_name -> swath.v1.Code
-	36, // 48: swath.v1.Start.gpus:type_name -> swath.v1.GpuShare
-	14, // 49: swath.v1.Start.group:type_name -> swath.v1.Group
-	37, // 50: swath.v1.Start.timeout:type_name -> google.protobuf.Duration
-	37, // 51: swath.v1.Start.longest:type_name -> google.protobuf.Duration
-	44, // 52: swath.v1.Start.from:type_name -> swath.v1.Checkpoint
-	45, // 53: swath.v1.Start.shared:type_name -> swath.v1.SharedCopy
-	45, // 54: swath.v1.RequestChunk.copy:type_name -> swath.v1.SharedCopy
-	34, // 55: swath.v1.Stop.ref:type_name -> swath.v1.AttemptRef
-	37, // 56: swath.v1.Stop.wait:type_name -> google.protobuf.Duration
-	34, // 57: swath.v1.Recall.ref:type_name -> swath.v1.AttemptRef
-	34, // 58: swath.v1.Returned.ref:type_name -> swath.v1.AttemptRef
-	34, // 59: swath.v1.Forget.ref:type_name -> swath.v1.AttemptRef
-	34, // 60: swath.v1.Started.ref:type_name -> swath.v1.AttemptRef
-	37, // 61: swath.v1.Started.ago:type_name -> google.protobuf.Duration
-	20, // 62: swath.v1.Started.run:type_name -> swath.v1.Run
-	21, // 63: swath.v1.Run.files:type_name -> swath.v1.RunFiles
-	42, // 64: swath.v1.Run.texts:type_name -> swath.v1.SourceText
-	22, // 65: swath.v1.RunFiles.changes:type_name -> swath.v1.FileChange
-	34, // 66: swath.v1.Points.ref:type_name -> swath.v1.AttemptRef
-	38, // 67: swath.v1.Points.points:type_name -> swath.v1.Point
-	46, // 68: swath.v1.Points.source:type_name -> swath.v1.MetricSource
-	47, // 69: swath.v1.Points.kind:type_name -> swath.v1.LineKind
-	34, // 70: swath.v1.PointsAck.ref:type_name -> swath.v1.AttemptRef
-	34, // 71: swath.v1.LogChunk.ref:type_name -> swath.v1.AttemptRef
-	48, // 72: swath.v1.LogChunk.stream:type_name -> swath.v1.LogStream
-	34, // 73: swath.v1.LogAck.ref:type_name -> swath.v1.AttemptRef
-	48, // 74: swath.v1.LogAck.stream:type_name -> swath.v1.LogStream
-	34, // 75: swath.v1.Exited.ref:type_name -> swath.v1.AttemptRef
-	49, // 76: swath.v1.Exited.outcome:type_name -> swath.v1.Outcome
-	37, // 77: swath.v1.Exited.ran:type_name -> google.protobuf.Duration
-	37, // 78: swath.v1.Exited.ago:type_name -> google.protobuf.Duration
-	20, // 79: swath.v1.Exited.run:type_name -> swath.v1.Run
-	34, // 80: swath.v1.Preparing.ref:type_name -> swath.v1.AttemptRef
-	0,  // 81: swath.v1.WorkerService.Session:input_type -> swath.v1.SessionRequest
-	1,  // 82: swath.v1.WorkerService.Session:output_type -> swath.v1.SessionResponse
-	82, // [82:83] is the sub-list for method output_type
-	81, // [81:82] is the sub-list for method input_type
-	81, // [81:81] is the sub-list for extension type_name
-	81, // [81:81] is the sub-list for extension extendee
-	0,  // [0:81] is the sub-list for field type_name
+	35, // 28: swath.v1.Held.ref:type_name -> swath.v1.AttemptRef
+	37, // 29: swath.v1.Held.gpus:type_name -> swath.v1.GpuShare
+	36, // 30: swath.v1.Offer.gpus:type_name -> swath.v1.Gpu
+	38, // 31: swath.v1.Welcome.heartbeat:type_name -> google.protobuf.Duration
+	38, // 32: swath.v1.Welcome.lease:type_name -> google.protobuf.Duration
+	9,  // 33: swath.v1.Heartbeat.usage:type_name -> swath.v1.Usage
+	8,  // 34: swath.v1.Heartbeat.activities:type_name -> swath.v1.Activity
+	35, // 35: swath.v1.Activity.ref:type_name -> swath.v1.AttemptRef
+	38, // 36: swath.v1.Activity.age:type_name -> google.protobuf.Duration
+	38, // 37: swath.v1.Activity.silence:type_name -> google.protobuf.Duration
+	35, // 38: swath.v1.Usage.ref:type_name -> swath.v1.AttemptRef
+	39, // 39: swath.v1.Usage.points:type_name -> swath.v1.Point
+	33, // 40: swath.v1.Task.env:type_name -> swath.v1.Task.EnvEntry
+	40, // 41: swath.v1.Task.code:type_name -> swath.v1.Code
+	34, // 42: swath.v1.Task.needs:type_name -> swath.v1.Resources
+	38, // 43: swath.v1.Task.timeout:type_name -> google.protobuf.Duration
+	41, // 44: swath.v1.Task.metrics:type_name -> swath.v1.MetricRule
+	38, // 45: swath.v1.Task.silence:type_name -> google.protobuf.Duration
+	42, // 46: swath.v1.Task.data:type_name -> swath.v1.Data
+	38, // 47: swath.v1.Task.grace:type_name -> google.protobuf.Duration
+	43, // 48: swath.v1.Task.sources:type_name -> swath.v1.SourceText
+	44, // 49: swath.v1.Task.sweep_created:type_name -> google.protobuf.Timestamp
+	35, // 50: swath.v1.Start.ref:type_name -> swath.v1.AttemptRef
+	40, // 51: swath.v1.Start.code:type_name -> swath.v1.Code
+	37, // 52: swath.v1.Start.gpus:type_name -> swath.v1.GpuShare
+	15, // 53: swath.v1.Start.group:type_name -> swath.v1.Group
+	38, // 54: swath.v1.Start.timeout:type_name -> google.protobuf.Duration
+	38, // 55: swath.v1.Start.longest:type_name -> google.protobuf.Duration
+	45, // 56: swath.v1.Start.from:type_name -> swath.v1.Checkpoint
+	46, // 57: swath.v1.Start.shared:type_name -> swath.v1.SharedCopy
+	46, // 58: swath.v1.RequestChunk.copy:type_name -> swath.v1.SharedCopy
+	35, // 59: swath.v1.Stop.ref:type_name -> swath.v1.AttemptRef
+	38, // 60: swath.v1.Stop.wait:type_name -> google.protobuf.Duration
+	35, // 61: swath.v1.Recall.ref:type_name -> swath.v1.AttemptRef
+	35, // 62: swath.v1.Returned.ref:type_name -> swath.v1.AttemptRef
+	35, // 63: swath.v1.Forget.ref:type_name -> swath.v1.AttemptRef
+	35, // 64: swath.v1.Started.ref:type_name -> swath.v1.AttemptRef
+	38, // 65: swath.v1.Started.ago:type_name -> google.protobuf.Duration
+	21, // 66: swath.v1.Started.run:type_name -> swath.v1.Run
+	22, // 67: swath.v1.Run.files:type_name -> swath.v1.RunFiles
+	43, // 68: swath.v1.Run.texts:type_name -> swath.v1.SourceText
+	23, // 69: swath.v1.RunFiles.changes:type_name -> swath.v1.FileChange
+	35, // 70: swath.v1.Points.ref:type_name -> swath.v1.AttemptRef
+	39, // 71: swath.v1.Points.points:type_name -> swath.v1.Point
+	47, // 72: swath.v1.Points.source:type_name -> swath.v1.MetricSource
+	48, // 73: swath.v1.Points.kind:type_name -> swath.v1.LineKind
+	35, // 74: swath.v1.PointsAck.ref:type_name -> swath.v1.AttemptRef
+	35, // 75: swath.v1.LogChunk.ref:type_name -> swath.v1.AttemptRef
+	49, // 76: swath.v1.LogChunk.stream:type_name -> swath.v1.LogStream
+	35, // 77: swath.v1.LogAck.ref:type_name -> swath.v1.AttemptRef
+	49, // 78: swath.v1.LogAck.stream:type_name -> swath.v1.LogStream
+	35, // 79: swath.v1.Exited.ref:type_name -> swath.v1.AttemptRef
+	50, // 80: swath.v1.Exited.outcome:type_name -> swath.v1.Outcome
+	38, // 81: swath.v1.Exited.ran:type_name -> google.protobuf.Duration
+	38, // 82: swath.v1.Exited.ago:type_name -> google.protobuf.Duration
+	21, // 83: swath.v1.Exited.run:type_name -> swath.v1.Run
+	35, // 84: swath.v1.Preparing.ref:type_name -> swath.v1.AttemptRef
+	0,  // 85: swath.v1.WorkerService.Session:input_type -> swath.v1.SessionRequest
+	1,  // 86: swath.v1.WorkerService.Session:output_type -> swath.v1.SessionResponse
+	86, // [86:87] is the sub-list for method output_type
+	85, // [85:86] is the sub-list for method input_type
+	85, // [85:85] is the sub-list for extension type_name
+	85, // [85:85] is the sub-list for extension extendee
+	0,  // [0:85] is the sub-list for field type_name
 }
 
 func init() { file_swath_v1_worker_proto_init() }
@@ -3371,14 +3453,14 @@ func file_swath_v1_worker_proto_init() {
 		(*SessionResponse_RequestSharedReport)(nil),
 		(*SessionResponse_RequestChunk)(nil),
 	}
-	file_swath_v1_worker_proto_msgTypes[23].OneofWrappers = []any{}
+	file_swath_v1_worker_proto_msgTypes[24].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_swath_v1_worker_proto_rawDesc), len(file_swath_v1_worker_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   33,
+			NumMessages:   34,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,0 +1,47 @@
+package dispatch
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"swath/sweeps"
+)
+
+func TestHungTrialIsStoppedOnlyIfOthersWait(t *testing.T) {
+	for name, c := range map[string]struct {
+		trials           int64
+		isReleased       bool
+		colleagueRequest *sweeps.Resources
+		want             bool
+	}{
+		"the last trial":               {trials: 1},
+		"before another trial":         {trials: 2, want: true},
+		"in a sweep of a release":      {trials: 2, isReleased: true},
+		"before another sweep":         {trials: 1, colleagueRequest: &sweeps.Resources{}, want: true},
+		"beside a sweep that is unfit": {trials: 1, colleagueRequest: &sweeps.Resources{GPUs: 1}},
+	} {
+		now, s := time.Unix(1_700_000_000, 0), New(DefaultConfig())
+		step := func(e Event) {
+			if err := s.Step(now, e); err != nil {
+				t.Fatal(err)
+			}
+			s.Assign(now)
+		}
+		step(Hello{Worker: sweeps.Worker{ID: "w", Name: "w", Slots: 1}, Session: 1})
+		step(submission("s", c.trials, Policy{}))
+		ref := sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "s"}, Attempt: 1}
+		step(AttemptStarted{Worker: "w", Ref: ref})
+		if c.colleagueRequest != nil {
+			step(submission("colleague", 1, Policy{Resources: *c.colleagueRequest}))
+		}
+		if c.isReleased {
+			s.sweeps["s"].Recovery = sweeps.Recovery{}
+		}
+		step(AttemptHung{Ref: ref, Message: "hung"})
+		stop := Stop{Worker: "w", Ref: ref, Class: sweeps.ClassTimeout, Message: "hung"}
+		if got := slices.ContainsFunc(s.TakeEffects(), func(e Effect) bool { sent, _ := e.(Stop); return sent == stop }); got != c.want {
+			t.Errorf("%s: stopped is %t, want %t", name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,80 @@
+package coordinator
+
+import (
+	"fmt"
+
+	"swath/coordinator/dispatch"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// RecordActivity judges whether a running attempt hangs. The worker repeats its measurement, so a failure costs only time.
+func (s *Session) RecordActivity(a sweeps.Activity) {
+	if !s.c.fence.IsCurrentOn(s.worker, a.Ref) {
+		return
+	}
+	defer s.keepAlive()()
+	if err := s.stopIfHung(a); err != nil {
+		s.c.cfg.Log.Warn("cannot check whether a trial hangs", "attempt", a.Ref, "err", err)
+	}
+}
+
+func (s *Session) stopIfHung(a sweeps.Activity) error {
+	t := &sweeps.Trial{TrialKey: a.Ref.TrialKey, Attempt: a.Ref.Attempt}
+	if err := s.c.curves.AddSummaries(t); err != nil {
+		return err
+	}
+	pace := s.c.checks.UpdatePace(a, t.Metrics)
+	if !pace.MayHang() {
+		return nil
+	}
+	s.c.watchers.Notify(a.Ref.Sweep) // its status may have a new warning
+	sw, file, err := s.readSweep(a.Ref.Sweep)
+	if err != nil || file.SilenceTimeout > 0 {
+		return err
+	}
+	isHung, err := s.c.checks.IsHung(sw, file.Objective.Name, pace)
+	if isHung {
+		s.c.enqueueEvent(dispatch.AttemptHung{Ref: a.Ref, Message: fmt.Sprintf(
+			"%s%d minutes in the middle of its training, so it counts as hung; set silence_timeout to allow longer pauses", sweeps.SilenceMessage, a.Silence/sweeps.HangMinute)})
+	}
+	return err
+}
+
+func (s *Session) readSweep(id sweeps.SweepID) (*sweeps.Sweep, *spec.Spec, error) {
+	sw, err := s.c.store.Sweep(string(id))
+	if err != nil {
+		return nil, nil, err
+	}
+	parsed, err := s.c.specs.get(sw)
+	if err != nil {
+		return nil, nil, err
+	}
+	return sw, parsed.spec, nil
+}
+
+// finishAttempt returns the metrics of an attempt that has ended. In a new sweep, an attempt that was stopped for its silence after its last
+// value finishes its trial, as after `swath stop`.
+func (s *Session) finishAttempt(ref sweeps.AttemptRef, out *sweeps.Outcome) (map[string]sweeps.Summary, error) {
+	s.c.checks.EndPace(ref, *out)
+	if !out.IsSilence() {
+		return s.c.curves.FinishAttempt(ref, out, s.readsFinalValues)
+	}
+	sw, file, err := s.readSweep(ref.Sweep)
+	if err != nil || sw.Recovery.Since.IsZero() { // an attempt must end even if its sweep is removed or unreadable
+		return s.c.curves.FinishAttempt(ref, out, s.readsFinalValues)
+	}
+	finished, err := s.c.checks.FinishedTrials(sw)
+	if err != nil {
+		return nil, err
+	}
+	out.Class = sweeps.ClassStopped // so that its values are counted like those of the finished trials
+	metrics, err := s.c.curves.FinishAttempt(ref, out, s.readsFinalValues)
+	if !finished.IsFullyTrained(metrics, file.Objective.Name) {
+		out.Class = sweeps.ClassTimeout
+		return metrics, err
+	}
+	out.AddHints(ref.Index, sweeps.Hintf(sweeps.WarnNoExit, "silence_timeout stopped it, and it is ranked by its values so far, because no finished "+
+		"trial has more; a last step, such as saving its model, may be missing; hint: the end of its log shows where it hung"))
+	return metrics, err
+}

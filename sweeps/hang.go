@@ -1,0 +1,159 @@
+package sweeps
+
+import (
+	"strings"
+	"time"
+)
+
+// A trial that hangs looks like one that works: its process lives. This file judges it by its own pace and by the finished trials. To stop an
+// honest trial is worse than to wait for a hung one, so a report needs less evidence than a stop.
+
+// HangMinute is the unit of the times in these rules. Black-box tests shorten it.
+var HangMinute = time.Minute
+
+const (
+	minMinutesToReport = 5
+	minMinutesToStop   = 30 // also to report a trial that has no values
+	minValuesToStop    = 3
+	hangFactor         = 10 // of the trial's own interval, and of the longest finished trial
+)
+
+// SilenceMessage begins the message of an attempt that was stopped for its silence. Released workers say that in no other way.
+const SilenceMessage = "it printed and reported nothing for "
+
+// IsSilence reports whether the attempt was stopped for its silence, and has not finished its trial.
+func (o Outcome) IsSilence() bool {
+	return o.Class == ClassTimeout && strings.Contains(o.Message, SilenceMessage)
+}
+
+// Activity is what a worker measures of a running attempt. Its times count only while the machine is awake.
+type Activity struct {
+	Ref     AttemptRef
+	Age     time.Duration // since the agent started or adopted the attempt
+	Silence time.Duration // since the attempt last printed or reported something
+}
+
+// ActivityInterval is how often a worker measures the activity.
+func ActivityInterval() time.Duration { return HangMinute / 2 }
+
+// FinishedTrials summarizes the finished trials of a sweep.
+type FinishedTrials struct {
+	longest time.Duration
+	// These count values by metric. The fewest are those of the trials that were not stopped early; nil without such a trial.
+	fewestValues, mostValues map[string]int64
+}
+
+// Add counts a trial if it has finished.
+func (f *FinishedTrials) Add(t *Trial) {
+	if t.State != TrialFinished {
+		return
+	}
+	f.longest = max(f.longest, t.Duration(t.Ended))
+	if f.mostValues == nil {
+		f.mostValues = map[string]int64{}
+	}
+	isFirstComplete := f.fewestValues == nil && t.Outcome.OK()
+	if isFirstComplete {
+		f.fewestValues = map[string]int64{}
+	}
+	for name, m := range t.Metrics {
+		f.mostValues[name] = max(f.mostValues[name], m.Count)
+		if isFirstComplete {
+			f.fewestValues[name] = m.Count
+		}
+	}
+	if t.Outcome.OK() {
+		for name, fewest := range f.fewestValues {
+			f.fewestValues[name] = min(fewest, t.Metrics[name].Count)
+		}
+	}
+}
+
+// IsFullyTrained reports whether an attempt has as many values of the objective as any finished trial, of which there must be one.
+func (f FinishedTrials) IsFullyTrained(metrics map[string]Summary, objective string) bool {
+	return f.mostValues[objective] > 0 && metrics[objective].Count >= f.mostValues[objective]
+}
+
+// Pace describes how a running attempt has advanced. Its maps are immutable.
+type Pace struct {
+	Activity
+	metrics map[string]Summary
+	// updates counts, by metric, the measurements that found new values. A script that buffers its output prints many values at once.
+	updates     map[string]int64
+	lastAdvance time.Duration // the age at which a step last changed
+}
+
+// Update returns the pace after another measurement.
+func (p Pace) Update(a Activity, metrics map[string]Summary) Pace {
+	if a.Age < p.Age { // another agent has adopted the attempt
+		p = Pace{}
+	}
+	next := Pace{Activity: a, metrics: metrics, updates: map[string]int64{}, lastAdvance: p.lastAdvance}
+	for name, m := range metrics {
+		before := p.metrics[name]
+		next.updates[name] = p.updates[name]
+		switch {
+		case p.Age == 0: // the values are from before the first measurement, as after a restart of the coordinator
+			next.updates[name] = min(m.Count, int64(a.Age/ActivityInterval()))
+		case m.Count != before.Count:
+			next.updates[name]++
+		}
+		if before.Count == 0 || m.LastStep != before.LastStep {
+			next.lastAdvance = a.Age - a.Silence
+		}
+	}
+	return next
+}
+
+// SinceLastStep returns for how long no step has advanced.
+func (p Pace) SinceLastStep() time.Duration { return p.Age - p.lastAdvance }
+
+// MayHang reports whether the attempt has stood still for so long that the finished trials are worth reading.
+func (p Pace) MayHang() bool { return p.SinceLastStep() >= minMinutesToReport*HangMinute }
+
+// longestSeries returns the metric with the most values; "" if there is none.
+func longestSeries(metrics map[string]Summary) (longest string) {
+	for name, m := range metrics {
+		most := metrics[longest].Count
+		if m.Count > most || (m.Count == most && name < longest) {
+			longest = name
+		}
+	}
+	return longest
+}
+
+// overdueAfter returns the pause that is too long for the pace of a metric.
+func (p Pace) overdueAfter(metric string) time.Duration {
+	if p.updates[metric] == 0 {
+		return minMinutesToStop * HangMinute
+	}
+	return max(minMinutesToReport*HangMinute, hangFactor*p.lastAdvance/time.Duration(p.updates[metric]))
+}
+
+// IsSilent reports whether the attempt's silence is worth a report. Trials of its sweep have continued after a silence of longestPause.
+func (p Pace) IsSilent(longestPause time.Duration) bool {
+	return p.Silence >= max(p.overdueAfter(longestSeries(p.metrics)), 2*longestPause)
+}
+
+// IsStuck reports whether the attempt is worth a report although it may still print.
+func (p Pace) IsStuck(f FinishedTrials) bool {
+	isOverlong := f.longest > 0 && p.Age >= hangFactor*f.longest
+	return isOverlong && p.SinceLastStep() >= p.overdueAfter(longestSeries(p.metrics))
+}
+
+// IsHung reports whether the attempt has broken off in the middle of its training. An attempt that resumes may hang again before its first
+// value, and is then judged by earlier, the metrics of the attempt that it retries.
+func (p Pace) IsHung(f FinishedTrials, objective string, earlier map[string]Summary) bool {
+	metrics := p.metrics
+	if len(metrics) == 0 {
+		metrics = earlier
+	}
+	// The objective is the best measure of progress, because the number of other values often depends on the batch size.
+	curve := objective
+	if f.fewestValues[objective] <= minValuesToStop {
+		curve = longestSeries(metrics)
+	}
+	isIncomplete := func(metric string) bool { return metrics[metric].Count < f.fewestValues[metric] }
+	brokeOff := metrics[curve].Count >= minValuesToStop && isIncomplete(curve) && isIncomplete(objective)
+	return brokeOff && p.Silence > max(minMinutesToStop*HangMinute, p.overdueAfter(curve), f.longest)
+}

@@ -1,0 +1,109 @@
+package sweeps
+
+import (
+	"testing"
+	"time"
+)
+
+func series(counts map[string]int64) map[string]Summary {
+	metrics := map[string]Summary{}
+	for name, n := range counts {
+		if n > 0 {
+			metrics[name] = Summary{Count: n, LastStep: n}
+		}
+	}
+	return metrics
+}
+
+func finishedAfter(d time.Duration, class Class, counts map[string]int64) *Trial {
+	start := time.Unix(1, 0)
+	return &Trial{State: TrialFinished, Outcome: Outcome{Class: class}, Started: start, Ended: start.Add(d), Metrics: series(counts)}
+}
+
+// measure returns the pace of an attempt that gets new values at each interval, for some rounds, and is then silent.
+func measure(perRound map[string]int64, interval time.Duration, rounds int64, silence time.Duration) (p Pace) {
+	trained := interval * time.Duration(rounds)
+	for age := ActivityInterval(); age <= trained+silence; age += ActivityInterval() {
+		done := min(rounds, int64(age/interval))
+		counts := map[string]int64{}
+		for name, n := range perRound {
+			counts[name] = n * done
+		}
+		p = p.Update(Activity{Age: age, Silence: age - interval*time.Duration(done)}, series(counts))
+	}
+	return p
+}
+
+func TestOnlyTrialsThatBrokeOffCountAsHung(t *testing.T) {
+	type counts = map[string]int64
+	perEpoch := []*Trial{finishedAfter(20*time.Minute, ClassOK, counts{"acc": 20, "loss": 2000})}
+	atEnd := []*Trial{finishedAfter(20*time.Minute, ClassOK, counts{"acc": 1, "loss": 20})}
+	epoch := counts{"acc": 1, "loss": 100}
+	for name, c := range map[string]struct {
+		finished []*Trial
+		pace     Pace
+		want     bool
+	}{
+		"in the fourth epoch":         {perEpoch, measure(epoch, time.Minute, 3, 31*time.Minute), true},
+		"for only 30 minutes":         {perEpoch, measure(epoch, time.Minute, 3, 30*time.Minute), false},
+		"in the third epoch":          {perEpoch, measure(epoch, time.Minute, 2, 9*time.Hour), false},
+		"after the last epoch":        {perEpoch, measure(epoch, time.Minute, 20, 9*time.Hour), false},
+		"after it, in larger batches": {perEpoch, measure(counts{"acc": 1, "loss": 10}, time.Minute, 20, 9*time.Hour), false},
+		"midway, in smaller batches":  {perEpoch, measure(counts{"acc": 1, "loss": 1000}, time.Minute, 10, time.Hour), true},
+		"for ten slow epochs":         {perEpoch, measure(epoch, time.Hour, 3, 10*time.Hour), false},
+		"for more slow epochs":        {perEpoch, measure(epoch, time.Hour, 3, 11*time.Hour), true},
+		"between buffered values":     {perEpoch, measure(counts{"acc": 15}, 15*time.Minute, 1, 2*time.Hour), false},
+		"before a final objective":    {atEnd, measure(counts{"loss": 1}, time.Minute, 20, 9*time.Hour), false},
+		"long before it":              {atEnd, measure(counts{"loss": 1}, time.Minute, 5, time.Hour), true},
+		"without a finished trial":    {nil, measure(epoch, time.Minute, 3, 9*time.Hour), false},
+		"beside only a pruned trial":  {[]*Trial{finishedAfter(time.Minute, ClassStopped, counts{"acc": 9})}, measure(epoch, time.Minute, 3, 9*time.Hour), false},
+		"beside a shorter trial":      {append(perEpoch[:1:1], finishedAfter(time.Minute, ClassOK, counts{"acc": 5})), measure(epoch, time.Minute, 5, 9*time.Hour), false},
+		"beside a slower trial":       {append(perEpoch[:1:1], finishedAfter(2*time.Hour, ClassOK, counts{"acc": 20})), measure(epoch, time.Minute, 5, 2*time.Hour), false},
+	} {
+		var f FinishedTrials
+		for _, trial := range c.finished {
+			f.Add(trial)
+		}
+		if got := c.pace.IsHung(f, "acc", nil); got != c.want {
+			t.Errorf("silence %s: hung is %t, want %t", name, got, c.want)
+		}
+	}
+}
+
+func TestPaceSurvivesARestartOfTheCoordinator(t *testing.T) {
+	var f FinishedTrials
+	f.Add(finishedAfter(20*time.Minute, ClassOK, map[string]int64{"acc": 20}))
+	metrics := series(map[string]int64{"acc": 10})
+	if p := (Pace{}).Update(Activity{Age: 70 * time.Minute, Silence: time.Hour}, metrics); !p.IsHung(f, "acc", nil) {
+		t.Error("a fast trial that has been silent for an hour does not count as hung")
+	}
+	if p := (Pace{}).Update(Activity{Age: 21 * time.Hour, Silence: time.Hour}, metrics); p.IsHung(f, "acc", nil) || p.IsSilent(0) {
+		t.Error("a trial with epochs of two hours is suspected after one")
+	}
+}
+
+func TestResumedRetryIsJudgedByItsEarlierValues(t *testing.T) {
+	var f FinishedTrials
+	f.Add(finishedAfter(20*time.Minute, ClassOK, map[string]int64{"acc": 20}))
+	p := measure(nil, time.Minute, 0, time.Hour)
+	if p.IsHung(f, "acc", nil) || !p.IsHung(f, "acc", series(map[string]int64{"acc": 3})) {
+		t.Error("an attempt without values must count as hung only if the attempt that it retries broke off")
+	}
+}
+
+func TestPrintingTrialIsStuckOnlyWithoutNewSteps(t *testing.T) {
+	var f FinishedTrials
+	f.Add(finishedAfter(10*time.Minute, ClassOK, map[string]int64{"acc": 20}))
+	var stuck, slow Pace
+	for age := time.Minute; age <= 100*time.Minute; age += time.Minute {
+		if stuck.IsStuck(f) {
+			t.Fatalf("it counts as stuck after %s", stuck.Age)
+		}
+		minutes := int64(age / time.Minute)
+		stuck = stuck.Update(Activity{Age: age}, map[string]Summary{"acc": {Count: minutes, LastStep: min(minutes, 3)}})
+		slow = slow.Update(Activity{Age: age}, series(map[string]int64{"acc": minutes / 25}))
+	}
+	if !stuck.IsStuck(f) || slow.IsStuck(f) || stuck.IsSilent(0) {
+		t.Errorf("stuck: %t for a step that repeats, %t for slow steps; silent: %t", stuck.IsStuck(f), slow.IsStuck(f), stuck.IsSilent(0))
+	}
+}

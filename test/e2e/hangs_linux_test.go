@@ -1,0 +1,157 @@
+//go:build e2e
+
+package e2e_test
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"swath/internal/testutil"
+	"swath/test/harness"
+)
+
+// In these tests, the 30 minutes of the rule on hangs take three seconds.
+const hangMinute = 100 * time.Millisecond
+
+// hangSweep is a grid of three trials with six epochs on one slot. The second trial is the best.
+type hangSweep struct {
+	t         *testing.T
+	dir, home string
+}
+
+// newHangSweep writes the sweep. The second trial runs a command before one of its epochs; the seventh is its end.
+func newHangSweep(t *testing.T, epoch int, command, extraYAML string) hangSweep {
+	script := fmt.Sprintf(`for e in 1 2 3 4 5 6 7; do
+  if [ $1 = 9 ] && [ $e = %d ]; then touch "$MARKS/paused"; %s; fi
+  if [ $e -lt 7 ]; then echo "weights $1 $e" > model.pt; echo "epoch=$e acc=0.$1$e"; fi
+done
+`, epoch, command)
+	s := hangSweep{t, t.TempDir(), t.TempDir()}
+	file := "method: grid\nmetric: {name: acc, goal: maximize}\ncommand: [sh, train.sh, '${x}']\nparameters: {x: {values: [1, 9, 2]}}\noutputs: [model.pt]\n"
+	for name, text := range map[string]string{"train.sh": script, "s.yaml": file + "env: {MARKS: " + s.home + "}\n" + extraYAML} {
+		if err := os.WriteFile(filepath.Join(s.dir, name), []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return s
+}
+
+func (s hangSweep) start() *harness.Process {
+	args := []string{"run", filepath.Join(s.dir, "s.yaml"), "--home", s.home, "--slots", "1", "--http", "off"}
+	cmd := exec.Command("env", append([]string{harness.HangMinute + "=" + hangMinute.String(), harness.TestBinary(s.t)}, args...)...)
+	return harness.StartCommand(s.t, cmd, args)
+}
+
+func (s hangSweep) command(args ...string) harness.Outcome {
+	return harness.RunInProcess(s.t, append(args, "--home", s.home)...).Want(s.t, 0)
+}
+
+func (s hangSweep) wantSecondTrial(want string) {
+	s.t.Helper()
+	rows := s.command("results", "s", "--columns", "state,class,attempts", "--where", "index == 1", "--format", "csv").Out
+	if got := strings.Fields(rows); !slices.Contains(got, want) {
+		s.t.Errorf("the second trial is %q, want %q", got, want)
+	}
+}
+
+func (s hangSweep) release() {
+	if err := os.WriteFile(filepath.Join(s.home, "go"), nil, 0o644); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+const awaitRelease = `until [ -e "$MARKS/go" ]; do sleep 0.1; done`
+
+func TestDeadlockedTrialIsStoppedAndRetried(t *testing.T) {
+	t.Parallel()
+	t.Run("once", func(t *testing.T) {
+		t.Parallel()
+		s := newHangSweep(t, 4, `[ $SWATH_ATTEMPT -gt 1 ] || sleep 600`, "")
+		s.start().Wait().Want(t, 0).WantStdout(t, "best trial: 1").WantStderr(t, "counts as hung")
+		s.wantSecondTrial("finished,ok,2")
+	})
+	t.Run("always", func(t *testing.T) {
+		t.Parallel()
+		s := newHangSweep(t, 4, "sleep 600", "")
+		s.start().Wait().Want(t, 1).WantStdout(t, "best trial: 2", "counts as hung")
+		s.wantSecondTrial("failed,timeout,2")
+	})
+}
+
+// awaitSilence waits until the status reports a silence of at least ten seconds, which is far beyond the rule's limit.
+func (s hangSweep) awaitSilence() (status string) {
+	testutil.WaitUntil(s.t, "a long silence", func() bool {
+		status = harness.JoinWrappedLines(harness.RunInProcess(s.t, "status", "s", "--home", s.home).Transcript())
+		_, rest, _ := strings.Cut(status, "reported nothing for ")
+		text, _, _ := strings.Cut(rest, ";")
+		silence, _ := time.ParseDuration(text)
+		return silence >= 100*hangMinute
+	})
+	return status
+}
+
+func TestSilentEvaluationIsOnlyReported(t *testing.T) {
+	t.Parallel()
+	s := newHangSweep(t, 7, awaitRelease, "")
+	run := s.start()
+	if status := s.awaitSilence(); strings.Contains(status, "s left") {
+		t.Errorf("the status estimates a time beside a trial that may hang:\n%s", status)
+	}
+	s.release()
+	if log := run.Wait().Want(t, 0).WantStdout(t, "best trial: 1").Err; strings.Count(log, "trial 1 may hang") != 1 {
+		t.Errorf("the log does not report the silence once:\n%s", log)
+	}
+	s.wantSecondTrial("finished,ok,1")
+}
+
+func TestSuspendedTrialIsNotStopped(t *testing.T) {
+	t.Parallel()
+	for name, extraYAML := range map[string]string{"by default": "", "by silence_timeout": "silence_timeout: 3s\n"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newHangSweep(t, 4, `until [ -s "$MARKS/pid" ]; do sleep 0.1; done; kill -STOP $(cat "$MARKS/pid"); `+awaitRelease+"; sleep 0.3", extraYAML)
+			run := s.start()
+			if err := os.WriteFile(filepath.Join(s.home, "pid"), fmt.Append(nil, run.Cmd.Process.Pid), 0o644); err != nil {
+				t.Fatal(err)
+			}
+			testutil.WaitUntil(t, "the suspension", func() bool {
+				_, err := os.Stat(filepath.Join(s.home, "paused"))
+				return err == nil
+			})
+			time.Sleep(100 * hangMinute)
+			s.release()
+			run.Signal(syscall.SIGCONT)
+			run.Wait().Want(t, 0).WantStdout(t, "best trial: 1")
+			s.wantSecondTrial("finished,ok,1")
+		})
+	}
+}
+
+func TestSilenceTimeoutKeepsOnlyAFullyTrainedTrial(t *testing.T) {
+	t.Parallel()
+	const limit, warning = "silence_timeout: 3s\n", "trial 1: silence_timeout stopped it"
+	t.Run("after its last epoch", func(t *testing.T) {
+		t.Parallel()
+		s := newHangSweep(t, 7, "sleep 600", limit)
+		s.start().Wait().Want(t, 0).WantStdout(t, "best trial: 1").WantStderr(t, warning)
+		s.command("best", "s").WantStdout(t, "x: 9").WantStderr(t, warning)
+		fetched := filepath.Join(t.TempDir(), "best")
+		s.command("checkpoints", "get", "s/best", "--out", fetched)
+		if model, err := os.ReadFile(filepath.Join(fetched, "model.pt")); string(model) != "weights 9 6\n" {
+			t.Errorf("the winner's model is %q (%v)", model, err)
+		}
+	})
+	t.Run("before it", func(t *testing.T) {
+		t.Parallel()
+		s := newHangSweep(t, 6, "sleep 600", limit)
+		s.start().Wait().Want(t, 1).WantStdout(t, "best trial: 2")
+		s.wantSecondTrial("failed,timeout,2")
+	})
+}
