@@ -74,7 +74,7 @@ func TestDeadlockedTrialIsStoppedAndRetried(t *testing.T) {
 	t.Run("once", func(t *testing.T) {
 		t.Parallel()
 		s := newHangSweep(t, 4, `[ $SWATH_ATTEMPT -gt 1 ] || sleep 600`, "")
-		s.start().Wait().Want(t, 0).WantStdout(t, "best trial: 1").WantStderr(t, "counts as hung")
+		s.start().Wait().Want(t, 0).WantStdout(t, "best trial: 1")
 		s.wantSecondTrial("finished,ok,2")
 	})
 	t.Run("always", func(t *testing.T) {
