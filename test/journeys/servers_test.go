@@ -39,7 +39,7 @@ func TestFromALaptopToTheServers(t *testing.T) {
 
 	// The coordinator moves to a server, and the lid closes during the next sweep.
 	laptop.ok("swath up gpu1 gpu2 --slots 1 --on gpu1").WantStderr(t, "commands now use ssh://gpu1", "@reboot")
-	l.allow(2)
+	l.allow(allTrials / 2) // more than the workers hold, because trials that wait for the same code may start in any order
 	run = laptop.start("swath run sweep.yaml --name overnight")
 	l.awaitStarted("overnight", 4)
 	awaitMessage(t, run, "reading val_acc")
