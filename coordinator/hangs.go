@@ -54,7 +54,7 @@ func (s *Session) readSweep(id sweeps.SweepID) (*sweeps.Sweep, *spec.Spec, error
 }
 
 // finishAttempt returns the metrics of an attempt that has ended. In a new sweep, an attempt that was stopped for its silence after its last
-// value finishes its trial, as after `swath stop`.
+// value completes its trial.
 func (s *Session) finishAttempt(ref sweeps.AttemptRef, out *sweeps.Outcome) (map[string]sweeps.Summary, error) {
 	s.c.checks.EndPace(ref, *out)
 	if !out.IsSilence() {
@@ -64,17 +64,17 @@ func (s *Session) finishAttempt(ref sweeps.AttemptRef, out *sweeps.Outcome) (map
 	if err != nil || sw.Recovery.Since.IsZero() { // an attempt must end even if its sweep is removed or unreadable
 		return s.c.curves.FinishAttempt(ref, out, s.readsFinalValues)
 	}
-	finished, err := s.c.checks.FinishedTrials(sw)
+	out.Class = sweeps.ClassStopped // so that its values are counted like those of the finished trials
+	metrics, err := s.c.curves.FinishAttempt(ref, out, s.readsFinalValues)
+	out.Class = sweeps.ClassTimeout
 	if err != nil {
 		return nil, err
 	}
-	out.Class = sweeps.ClassStopped // so that its values are counted like those of the finished trials
-	metrics, err := s.c.curves.FinishAttempt(ref, out, s.readsFinalValues)
-	if !finished.IsFullyTrained(metrics, file.Objective.Name) {
-		out.Class = sweeps.ClassTimeout
-		return metrics, err
+	isFullyTrained, err := s.c.checks.IsFullyTrained(file, ref.TrialKey, metrics)
+	if isFullyTrained {
+		out.Class, out.Message = sweeps.ClassOK, ""
+		out.AddHints(ref.Index, sweeps.Hintf(sweeps.WarnNoExit, "silence_timeout stopped it, but it is ranked, because it has as many values as the "+
+			"complete trials; a last step, such as saving its model, may be missing; hint: the end of its log shows where it hung"))
 	}
-	out.AddHints(ref.Index, sweeps.Hintf(sweeps.WarnNoExit, "silence_timeout stopped it, and it is ranked by its values so far, because no finished "+
-		"trial has more; a last step, such as saving its model, may be missing; hint: the end of its log shows where it hung"))
 	return metrics, err
 }

@@ -47,12 +47,11 @@ func (p partitionLimits) jobTime(n Need, stop time.Duration, raises int) jobTime
 		limit = n.Time + stop + signalJitter
 		least = n.Time/TrialsPerJob + setupTime + stop + signalJitter
 	}
-	factor := time.Duration(TimeFactor(raises))
-	limit = factor * roundUpToMinutes(limit)
+	limit = time.Duration(TimeFactor(raises)) * roundUpToMinutes(limit)
 	if p.maxTime > 0 {
 		limit = min(limit, p.maxTime)
 	}
-	return jobTime{limit, min(factor*roundUpToMinutes(least), limit)}
+	return jobTime{limit, min(time.Duration(TimeFactor(raises))*roundUpToMinutes(least), limit)}
 }
 
 func roundUpToMinutes(d time.Duration) time.Duration {

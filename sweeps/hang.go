@@ -13,9 +13,9 @@ var HangMinute = time.Minute
 
 const (
 	minMinutesToReport = 5
-	minMinutesToStop   = 30 // also to report a trial that has no values
+	minMinutesToStop   = 30 // also to report a trial whose interval is unknown
 	minValuesToStop    = 3
-	hangFactor         = 10 // of the trial's own interval, and of the longest finished trial
+	hangFactor         = 10 // of an interval or a pause, and of the longest finished trial
 )
 
 // SilenceMessage begins the message of an attempt that was stopped for its silence. Released workers say that in no other way.
@@ -38,9 +38,8 @@ func ActivityInterval() time.Duration { return HangMinute / 2 }
 
 // FinishedTrials summarizes the finished trials of a sweep.
 type FinishedTrials struct {
-	longest time.Duration
-	// These count values by metric. The fewest are those of the trials that were not stopped early; nil without such a trial.
-	fewestValues, mostValues map[string]int64
+	longest      time.Duration
+	fewestValues map[string]int64 // by metric, of the trials that were not stopped early; nil without such a trial
 }
 
 // Add counts a trial if it has finished.
@@ -49,29 +48,18 @@ func (f *FinishedTrials) Add(t *Trial) {
 		return
 	}
 	f.longest = max(f.longest, t.Duration(t.Ended))
-	if f.mostValues == nil {
-		f.mostValues = map[string]int64{}
+	if !t.Outcome.OK() {
+		return
 	}
-	isFirstComplete := f.fewestValues == nil && t.Outcome.OK()
-	if isFirstComplete {
+	if f.fewestValues == nil {
 		f.fewestValues = map[string]int64{}
-	}
-	for name, m := range t.Metrics {
-		f.mostValues[name] = max(f.mostValues[name], m.Count)
-		if isFirstComplete {
+		for name, m := range t.Metrics {
 			f.fewestValues[name] = m.Count
 		}
 	}
-	if t.Outcome.OK() {
-		for name, fewest := range f.fewestValues {
-			f.fewestValues[name] = min(fewest, t.Metrics[name].Count)
-		}
+	for name, fewest := range f.fewestValues {
+		f.fewestValues[name] = min(fewest, t.Metrics[name].Count)
 	}
-}
-
-// IsFullyTrained reports whether an attempt has as many values of the objective as any finished trial, of which there must be one.
-func (f FinishedTrials) IsFullyTrained(metrics map[string]Summary, objective string) bool {
-	return f.mostValues[objective] > 0 && metrics[objective].Count >= f.mostValues[objective]
 }
 
 // Pace describes how a running attempt has advanced. Its maps are immutable.
@@ -124,10 +112,11 @@ func longestSeries(metrics map[string]Summary) (longest string) {
 
 // overdueAfter returns the pause that is too long for the pace of a metric.
 func (p Pace) overdueAfter(metric string) time.Duration {
-	if p.updates[metric] == 0 {
-		return minMinutesToStop * HangMinute
+	least := minMinutesToReport * HangMinute
+	if p.updates[metric] < 2 { // the first value may precede the training
+		least = minMinutesToStop * HangMinute
 	}
-	return max(minMinutesToReport*HangMinute, hangFactor*p.lastAdvance/time.Duration(p.updates[metric]))
+	return max(least, hangFactor*p.lastAdvance/time.Duration(max(1, p.updates[metric])))
 }
 
 // IsSilent reports whether the attempt's silence is worth a report. Trials of its sweep have continued after a silence of longestPause.
@@ -141,9 +130,10 @@ func (p Pace) IsStuck(f FinishedTrials) bool {
 	return isOverlong && p.SinceLastStep() >= p.overdueAfter(longestSeries(p.metrics))
 }
 
-// IsHung reports whether the attempt has broken off in the middle of its training. An attempt that resumes may hang again before its first
-// value, and is then judged by earlier, the metrics of the attempt that it retries.
-func (p Pace) IsHung(f FinishedTrials, objective string, earlier map[string]Summary) bool {
+// IsHung reports whether the attempt has broken off in the middle of its training. A script may also end its training early, and then evaluate,
+// so longestPause counts like an interval. An attempt that resumes may hang again before its first value, and is then judged by earlier, the
+// metrics of the attempt that it retries.
+func (p Pace) IsHung(f FinishedTrials, longestPause time.Duration, objective string, earlier map[string]Summary) bool {
 	metrics := p.metrics
 	if len(metrics) == 0 {
 		metrics = earlier
@@ -155,5 +145,5 @@ func (p Pace) IsHung(f FinishedTrials, objective string, earlier map[string]Summ
 	}
 	isIncomplete := func(metric string) bool { return metrics[metric].Count < f.fewestValues[metric] }
 	brokeOff := metrics[curve].Count >= minValuesToStop && isIncomplete(curve) && isIncomplete(objective)
-	return brokeOff && p.Silence > max(minMinutesToStop*HangMinute, p.overdueAfter(curve), f.longest)
+	return brokeOff && p.Silence > max(minMinutesToStop*HangMinute, p.overdueAfter(curve), hangFactor*longestPause, f.longest)
 }

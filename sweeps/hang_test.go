@@ -64,9 +64,24 @@ func TestOnlyTrialsThatBrokeOffCountAsHung(t *testing.T) {
 		for _, trial := range c.finished {
 			f.Add(trial)
 		}
-		if got := c.pace.IsHung(f, "acc", nil); got != c.want {
+		if got := c.pace.IsHung(f, 0, "acc", nil); got != c.want {
 			t.Errorf("silence %s: hung is %t, want %t", name, got, c.want)
 		}
+	}
+}
+
+func TestNormalPausesDelayReportsAndStops(t *testing.T) {
+	var f FinishedTrials
+	f.Add(finishedAfter(40*time.Minute, ClassOK, map[string]int64{"acc": 10}))
+	p := measure(map[string]int64{"acc": 1}, time.Minute, 7, 70*time.Minute)
+	if !p.IsHung(f, 0, "acc", nil) || p.IsHung(f, 30*time.Minute, "acc", nil) {
+		t.Error("a silence of 70 minutes must count as a hang only if no trial has continued after 30")
+	}
+	if !p.IsSilent(30*time.Minute) || p.IsSilent(time.Hour) {
+		t.Error("a silence of 70 minutes must be reported only if it is twice as long as the normal pauses")
+	}
+	if measure(map[string]int64{"acc": 1}, time.Second, 1, 20*time.Minute).IsSilent(0) {
+		t.Error("a value before the training makes the first epoch suspect")
 	}
 }
 
@@ -74,10 +89,10 @@ func TestPaceSurvivesARestartOfTheCoordinator(t *testing.T) {
 	var f FinishedTrials
 	f.Add(finishedAfter(20*time.Minute, ClassOK, map[string]int64{"acc": 20}))
 	metrics := series(map[string]int64{"acc": 10})
-	if p := (Pace{}).Update(Activity{Age: 70 * time.Minute, Silence: time.Hour}, metrics); !p.IsHung(f, "acc", nil) {
+	if p := (Pace{}).Update(Activity{Age: 70 * time.Minute, Silence: time.Hour}, metrics); !p.IsHung(f, 0, "acc", nil) {
 		t.Error("a fast trial that has been silent for an hour does not count as hung")
 	}
-	if p := (Pace{}).Update(Activity{Age: 21 * time.Hour, Silence: time.Hour}, metrics); p.IsHung(f, "acc", nil) || p.IsSilent(0) {
+	if p := (Pace{}).Update(Activity{Age: 21 * time.Hour, Silence: time.Hour}, metrics); p.IsHung(f, 0, "acc", nil) || p.IsSilent(0) {
 		t.Error("a trial with epochs of two hours is suspected after one")
 	}
 }
@@ -86,7 +101,7 @@ func TestResumedRetryIsJudgedByItsEarlierValues(t *testing.T) {
 	var f FinishedTrials
 	f.Add(finishedAfter(20*time.Minute, ClassOK, map[string]int64{"acc": 20}))
 	p := measure(nil, time.Minute, 0, time.Hour)
-	if p.IsHung(f, "acc", nil) || !p.IsHung(f, "acc", series(map[string]int64{"acc": 3})) {
+	if p.IsHung(f, 0, "acc", nil) || !p.IsHung(f, 0, "acc", series(map[string]int64{"acc": 3})) {
 		t.Error("an attempt without values must count as hung only if the attempt that it retries broke off")
 	}
 }

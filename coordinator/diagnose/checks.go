@@ -59,7 +59,8 @@ type Checks struct {
 	advice         memo.Cache[sweeps.SweepID, cachedGPUAdvice]
 	reports        memo.Cache[sweeps.AttemptRef, lastReport]
 	paces          memo.Cache[sweeps.AttemptRef, sweeps.Pace]
-	pauses         memo.Cache[sweeps.SweepID, time.Duration] // the longest silence after which a trial has continued
+	estimatedPaces memo.Cache[sweeps.AttemptRef, sweeps.Pace] // the latest of attempts on released workers
+	pauses         memo.Cache[sweeps.SweepID, time.Duration]  // the longest silence after which a trial has continued
 	finished       memo.Cache[sweeps.SweepID, finishedTrials]
 	created        time.Time
 }

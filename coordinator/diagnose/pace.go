@@ -40,7 +40,11 @@ func (c *Checks) UpdatePace(a sweeps.Activity, metrics map[string]sweeps.Summary
 
 // EndPace forgets the pace of an attempt that has ended.
 func (c *Checks) EndPace(ref sweeps.AttemptRef, out sweeps.Outcome) {
-	if pace, isMeasured := c.paces.Get(ref); isMeasured && out.OK() {
+	pace, isMeasured := c.paces.Get(ref)
+	if !isMeasured {
+		pace, _ = c.estimatedPaces.Get(ref)
+	}
+	if out.OK() {
 		c.recordPause(pace)
 	}
 	c.paces.Forget(ref)
@@ -73,5 +77,6 @@ func (c *Checks) IsHung(sw *sweeps.Sweep, objective string, pace sweeps.Pace) (b
 		}
 		earlier = rows[0].Metrics
 	}
-	return pace.IsHung(finished, objective, earlier), nil
+	longestPause, _ := c.pauses.Get(sw.ID)
+	return pace.IsHung(finished, longestPause, objective, earlier), nil
 }

@@ -110,7 +110,9 @@ func (c *Checks) paceOf(t *sweeps.Trial) (sweeps.Pace, error) {
 	}
 	reported, err := c.lastReportTime(t, now)
 	last := slices.MaxFunc([]time.Time{output.at, reported, t.Started}, time.Time.Compare)
-	return pace.Update(sweeps.Activity{Age: t.Duration(now), Silence: now.Sub(last)}, t.Metrics), err
+	pace = pace.Update(sweeps.Activity{Ref: t.LatestAttempt(), Age: t.Duration(now), Silence: now.Sub(last)}, t.Metrics)
+	c.estimatedPaces.Put(pace.Ref, pace)
+	return pace, err
 }
 
 // describeHang says why a running trial may hang; empty if it does not.

@@ -316,7 +316,7 @@ func (n *night) measureUntil(next time.Duration) time.Duration {
 				metrics["loss"] = sweeps.Summary{Count: epochs, LastStep: epochs}
 			}
 			a.pace = a.pace.Update(sweeps.Activity{Age: age, Silence: age - a.timeOfEpoch(epochs)}, metrics)
-			a.isHung = a.pace.IsHung(n.finished, "loss", nil)
+			a.isHung = a.pace.IsHung(n.finished, 0, "loss", nil)
 			if a.isHung {
 				next = at
 			}

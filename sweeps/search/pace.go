@@ -82,6 +82,9 @@ func (p *Pruner) judgeDivergence(t *trialCurve) Verdict {
 	}
 	leader := p.guard.leaders[0].complete[0]
 	needed := max(p.rule.MinValues(), 2, (t.valueCount+1)/2, 2*leader.longestGap+1, int(minShare*float64(leader.valueCount)))
+	if t.gap == t.valueCount && !p.isGuarded { // a parameter may delay its first validation
+		needed = max(needed, leader.valueCount/2)
+	}
 	if t.gap < needed {
 		return Verdict{}
 	}

@@ -141,6 +141,7 @@ func TestSilenceTimeoutKeepsOnlyAFullyTrainedTrial(t *testing.T) {
 		t.Parallel()
 		s := newHangSweep(t, 7, "sleep 600", limit)
 		s.start().Wait().Want(t, 0).WantStdout(t, "best trial: 1").WantStderr(t, warning)
+		s.wantSecondTrial("finished,ok,1")
 		s.command("best", "s").WantStdout(t, "x: 9").WantStderr(t, warning)
 		fetched := filepath.Join(t.TempDir(), "best")
 		s.command("checkpoints", "get", "s/best", "--out", fetched)
@@ -154,4 +155,26 @@ func TestSilenceTimeoutKeepsOnlyAFullyTrainedTrial(t *testing.T) {
 		s.start().Wait().Want(t, 1).WantStdout(t, "best trial: 2")
 		s.wantSecondTrial("failed,timeout,2")
 	})
+}
+
+func TestSilenceTimeoutRetriesATrialThatOnlyLooksComplete(t *testing.T) {
+	t.Parallel()
+	const pause = `{ [ $SWATH_INDEX$SWATH_ATTEMPT != 11 ] || sleep 600; }`
+	for name, c := range map[string]struct{ script, yaml string }{
+		"it has the values of a shorter trial": {
+			`for e in $(seq $1); do echo epoch=$e acc=0.$e; [ $e != 4 ] || ` + pause + `; done`, "parameters: {epochs: {values: [4, 8]}}",
+		},
+		"it lacks a constrained metric": {
+			`echo epoch=1 acc=0.8; ` + pause + `; echo latency=1`, "parameters: {epochs: {value: 1}, x: {values: [1, 2]}}\nmetric_constraints: ['latency < 5']",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			file := harness.WriteTempFile(t, "s.yaml", "method: grid\nmetric: {name: acc, goal: maximize}\nsilence_timeout: 3s\nretries: 1\n"+
+				"command: [sh, -c, '"+c.script+"', sh, '${epochs}']\n"+c.yaml)
+			s := hangSweep{t, filepath.Dir(file), t.TempDir()}
+			s.start().Wait().Want(t, 0)
+			s.wantSecondTrial("finished,ok,2")
+		})
+	}
 }

@@ -1,0 +1,44 @@
+package diagnose
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"swath/sweeps"
+	"swath/sweeps/search"
+	"swath/sweeps/spec"
+)
+
+// IsFullyTrained reports whether a trial with these metrics has all that the ranking needs: a complete trial was to train equally long, and no
+// such trial has more values. Other trials prove nothing, because a promoted trial begins with as many values as its parent has.
+func (c *Checks) IsFullyTrained(file *spec.Spec, key sweeps.TrialKey, metrics map[string]sweeps.Summary) (bool, error) {
+	rows, err := c.Store.Rows(key.Sweep, []int64{key.Index})
+	if err != nil || len(rows) == 0 {
+		return false, err
+	}
+	length, required := plannedLength(file, rows[0]), file.RequiredMetrics()
+	hasPeer, isBehind := false, false
+	err = c.Store.Trials(key.Sweep, 0, func(t *sweeps.Trial) bool {
+		if t.State == sweeps.TrialFinished && t.Outcome.OK() && maps.Equal(plannedLength(file, t), length) {
+			hasPeer = hasPeer || t.Metrics[file.Objective.Name].Count > 0
+			isBehind = slices.ContainsFunc(required, func(name string) bool { return metrics[name].Count < t.Metrics[name].Count })
+		}
+		return !isBehind
+	})
+	return hasPeer && !isBehind && err == nil, err
+}
+
+// plannedLength returns the parameters that say how long a trial trains.
+func plannedLength(file *spec.Spec, t *sweeps.Trial) map[string]string {
+	names := append(slices.Collect(maps.Keys(search.LengthParameters(t.Params))), file.Continue)
+	if file.Budget != nil {
+		names = append(names, file.Budget.Parameter)
+	}
+	length := map[string]string{}
+	for _, name := range names {
+		value, _ := t.Params.Get(name)
+		length[name] = fmt.Sprint(value)
+	}
+	return length
+}
