@@ -13,9 +13,9 @@ import (
 // A trial that hangs is named by the status, with its last line, even if its worker is too old to measure its silence. Explain tells the last output of any running trial.
 func TestSilentTrials(t *testing.T) {
 	bubble(t, func(w *world) {
-		a := w.connect("a", 2)
-		w.submit("s", 2, "retries: 3")
-		for i := range int64(2) {
+		a := w.connect("a", 5)
+		w.submit("s", 5, "retries: 3")
+		for i := range int64(5) {
 			a.OnStarted(at("s", i, 1), 0, &sweeps.Provenance{ID: "r", Command: []string{"true"}})
 		}
 		says := func(part string) bool {
@@ -47,7 +47,7 @@ func TestSilentTrials(t *testing.T) {
 		}
 		pass(40 * time.Minute)
 		notes := strings.Join(w.sweep("s").AllWarnings.Notes(), "\n")
-		for _, part := range []string{`trial 0 may hang: it has printed and reported nothing for 41m0s; its last line is "loss 0.5"`, "trial 1 may hang"} {
+		for _, part := range []string{`trial 0 may hang: it has printed and reported nothing for 41m0s; its last line is "loss 0.5"`, "trial 1 may hang", "(and similarly 3 other trials)"} {
 			if !strings.Contains(notes, part) {
 				t.Errorf("the notes do not say %q:\n%s", part, notes)
 			}

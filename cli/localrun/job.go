@@ -125,7 +125,7 @@ func (a *Runner) runOnExistingCoordinator(ctx context.Context, cl *home.Client, 
 		if err != nil || !hasTrials {
 			return err
 		}
-	} else if _, err := cl.Resume(ctx, string(j.target.ID)); err != nil { // the other process left it alone so far
+	} else if err := wakeUnlessPaused(ctx, cl, j.target.ID); err != nil {
 		return err
 	}
 
@@ -140,6 +140,15 @@ func (a *Runner) runOnExistingCoordinator(ctx context.Context, cl *home.Client, 
 	withdrawOffer() // Windows cannot remove an open file
 	if err == nil || errors.Is(err, app.ErrTrialsFailed) {
 		worker.ForgetEnviron(a.Config.Home, j.target.ID)
+	}
+	return err
+}
+
+// wakeUnlessPaused makes a new coordinator continue a sweep that it may have left alone so far. A pause outlasts a coordinator.
+func wakeUnlessPaused(ctx context.Context, cl *home.Client, id sweeps.SweepID) error {
+	st, err := cl.Sweep(ctx, string(id))
+	if err == nil && st.State != sweeps.SweepPaused {
+		_, err = cl.Resume(ctx, string(id))
 	}
 	return err
 }

@@ -11,8 +11,6 @@ import (
 
 // Users are told when a running trial last printed something, and which trials may hang. [sweeps.Pace] has the rules.
 
-const maxHangWarnings = 3
-
 // lastReport is when a running trial last reported a point. All its points are read to find out.
 //
 // Compatibility: needed for releases up to 583e855c.
@@ -145,10 +143,7 @@ func (c *Checks) HangWarnings(sw *sweeps.Sweep, running []*sweeps.Trial) (list s
 		if text != "" {
 			w := sweeps.NewWarning(sweeps.WarnSilent, text)
 			w.Trial = t.Index
-			list = append(list, w)
-		}
-		if len(list) == maxHangWarnings {
-			break
+			list.Add(w)
 		}
 	}
 	return list

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"swath/internal/testutil"
 	"swath/test/harness"
 )
 
@@ -62,6 +63,17 @@ func TestAttachedRunsRestartTheSlurmCoordinator(t *testing.T) {
 	if started := first.read("a.started") + first.read("b.started"); strings.ReplaceAll(started, inherited, "") != "" {
 		t.Errorf("the trials inherited\n%swant %s", started, inherited)
 	}
+
+	// A pause outlasts the restart.
+	paused := startNight(first, "p")
+	first.ok("swath pause p")
+	killCoordinator("KILL", first)
+	testutil.WaitUntil(t, "the run to follow its paused sweep again", func() bool {
+		_, later, _ := strings.Cut(paused.Stderr(), "restarting it")
+		return strings.Contains(later, "paused")
+	})
+	first.ok("touch p.go && swath resume p")
+	paused.Wait().Want(t, 0).WantStdout(t, "3 finished")
 
 	// swath down on the other node is final.
 	run := startNight(first, "c")
