@@ -15,7 +15,7 @@ const (
 	minMinutesToReport = 5
 	minMinutesToStop   = 30 // also to report a trial whose interval is unknown
 	minValuesToStop    = 3
-	hangFactor         = 10 // of an interval or a pause, and of the longest finished trial
+	hangFactor         = 10 // of the trial's own interval, and of the longest finished trial
 )
 
 // SilenceMessage begins the message of an attempt that was stopped for its silence. Released workers say that in no other way.
@@ -131,7 +131,7 @@ func (p Pace) IsStuck(f FinishedTrials) bool {
 }
 
 // IsHung reports whether the attempt has broken off in the middle of its training. A script may also end its training early, and then evaluate,
-// so longestPause counts like an interval. An attempt that resumes may hang again before its first value, and is then judged by earlier, the
+// so the silence must also far exceed longestPause. An attempt that resumes may hang again before its first value, and is then judged by earlier, the
 // metrics of the attempt that it retries.
 func (p Pace) IsHung(f FinishedTrials, longestPause time.Duration, objective string, earlier map[string]Summary) bool {
 	metrics := p.metrics
@@ -145,5 +145,5 @@ func (p Pace) IsHung(f FinishedTrials, longestPause time.Duration, objective str
 	}
 	isIncomplete := func(metric string) bool { return metrics[metric].Count < f.fewestValues[metric] }
 	brokeOff := metrics[curve].Count >= minValuesToStop && isIncomplete(curve) && isIncomplete(objective)
-	return brokeOff && p.Silence > max(minMinutesToStop*HangMinute, p.overdueAfter(curve), hangFactor*longestPause, f.longest)
+	return brokeOff && p.Silence > max(minMinutesToStop*HangMinute, p.overdueAfter(curve), 3*longestPause, f.longest)
 }

@@ -22,11 +22,16 @@ func (c *Checks) IsFullyTrained(file *spec.Spec, key sweeps.TrialKey, metrics ma
 	err = c.Store.Trials(key.Sweep, 0, func(t *sweeps.Trial) bool {
 		if t.State == sweeps.TrialFinished && t.Outcome.OK() && maps.Equal(plannedLength(file, t), length) {
 			hasPeer = hasPeer || t.Metrics[file.Objective.Name].Count > 0
-			isBehind = slices.ContainsFunc(required, func(name string) bool { return metrics[name].Count < t.Metrics[name].Count })
+			isBehind = slices.ContainsFunc(required, func(name string) bool { return hasFewerValues(metrics[name], t.Metrics[name]) })
 		}
 		return !isBehind
 	})
 	return hasPeer && !isBehind && err == nil, err
+}
+
+// hasFewerValues compares two series. If only the last value of a metric is kept, its step tells how far the training came.
+func hasFewerValues(own, peer sweeps.Summary) bool {
+	return own.Count < peer.Count || (peer.Count == 1 && own.LastStep < peer.LastStep)
 }
 
 // plannedLength returns the parameters that say how long a trial trains.

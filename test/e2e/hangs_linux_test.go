@@ -164,6 +164,10 @@ func TestSilenceTimeoutRetriesATrialThatOnlyLooksComplete(t *testing.T) {
 		"it has the values of a shorter trial": {
 			`for e in $(seq $1); do echo epoch=$e acc=0.$e; [ $e != 4 ] || ` + pause + `; done`, "parameters: {epochs: {values: [4, 8]}}",
 		},
+		"only its last value is kept": {
+			`for e in $(seq $1); do echo epoch=$e acc=0.$e; [ $e != 4 ] || ` + pause + `; done`,
+			"parameters: {epochs: {value: 8}, x: {values: [1, 2]}}\nmetrics: [{name: acc, last: true}]",
+		},
 		"it lacks a constrained metric": {
 			`echo epoch=1 acc=0.8; ` + pause + `; echo latency=1`, "parameters: {epochs: {value: 1}, x: {values: [1, 2]}}\nmetric_constraints: ['latency < 5']",
 		},
