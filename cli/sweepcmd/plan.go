@@ -134,6 +134,9 @@ func (a *commands) printPlanNotes(ctx context.Context, f *sweepfile.File, opt pl
 			a.Warn("%s", idle)
 		}
 	}
+	if least, b := f.Plan.FullLengthRunCap(), f.Spec.Budget; least > 0 && f.Spec.RunCap >= least {
+		a.Note("unless a trial gets there sooner, the last trials of run_cap promote the leader to %s=%s", b.Parameter, sweeps.FormatValue(b.Rungs[len(b.Rungs)-1]))
+	}
 	data, _ := f.ScanData() // reportRejections has the error
 	for _, d := range data {
 		a.Note("%s", d.Summary())

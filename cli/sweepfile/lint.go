@@ -185,6 +185,18 @@ func (f *File) lintBudget() []lintWarning {
 	}}
 }
 
+// lintRunCap warns if ASHA has too few trials to reach the full length.
+func (f *File) lintRunCap() []lintWarning {
+	least := f.Plan.FullLengthRunCap()
+	if f.Spec.RunCap >= least {
+		return nil
+	}
+	return []lintWarning{{
+		FileError: f.Spec.ErrorAt("run_cap", "run_cap is too small to train the better of two configurations to the full length, because each promotion is a trial"),
+		hint:      fmt.Sprintf("raise run_cap to at least %d", least),
+	}}
+}
+
 // variesAny reports whether the sweep varies one of the parameters.
 func (f *File) variesAny(names []string) bool {
 	varied := results.SweptParams(f.Spec)

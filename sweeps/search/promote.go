@@ -148,6 +148,27 @@ func (a ASHA) Next(runs []Run, hasNewPoints bool) (Decision, bool) {
 	return promotionDecision(ranked[0], top+1, 0, len(ranked), a.Eta), true
 }
 
+// Leader returns the highest rung on which a run is training, or has a result that should go on to the last rung. It also returns the best such
+// run, which is -1 until all runs of that rung have ended. Once a run is complete, another one goes on only while it is the best of its rung.
+// Without a leader, the rung is the last one if a run is complete, and otherwise -1.
+func Leader(runs []Run, rungCount int) (rung, run int) {
+	isPromoted := promotedRuns(runs)
+	completeRung := -1
+	for rung, r := range slices.Backward(groupByRung(runs, rungCount, func(i int) int { return runs[i].Rung })) {
+		rank := slices.IndexFunc(r.endedRuns, func(i int) bool { return !isPromoted[i] && !runs[i].hasFailed() })
+		switch {
+		case r.startedCount > len(r.endedRuns):
+			return rung, -1
+		case rank < 0:
+		case rung == rungCount-1:
+			completeRung = rung
+		case rank == 0 || completeRung < 0:
+			return rung, r.endedRuns[rank]
+		}
+	}
+	return completeRung, -1
+}
+
 // promotionDecision returns the decision that promotes a run.
 func promotionDecision(i, rung, rank, total int, eta float64) Decision {
 	return Decision{Rung: rung, LineageRun: i, SourceRun: i, Reason: fmt.Sprintf("rank %d of %d; the best 1/%g are promoted", rank+1, total, eta)}

@@ -78,6 +78,7 @@ func (s *Spec) NewSweepFeatures() []sweeps.Feature {
 // UseRulesOf selects the rules that a stored sweep has recorded as features, and those that follow from its first file.
 func (s *Spec) UseRulesOf(sw *sweeps.Sweep) {
 	s.legacySearch = !slices.Contains(sw.Features, sweeps.FeatureSearch2)
+	s.legacyPromotions = sw.Recovery.Since.IsZero()
 	s.legacyReading = !slices.Contains(sw.Features, sweeps.FeatureFinalValues)
 	s.legacyChoice = !slices.Contains(sw.Features, sweeps.FeatureChosenObjective)
 	s.legacyDevice = !slices.Contains(sw.Features, sweeps.FeatureOptionalGPU)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 
 	"swath/sweeps"
@@ -14,44 +15,19 @@ import (
 // This file connects trials to the rules of package search that promote. search/promote.go defines rung, run and lineage.
 
 // proposeMultiFidelity computes the next trial of a search that promotes, from its trials so far. It fails with [ErrSearchExhausted] if
-// no trial is left. It fails with [sweeps.ErrNotYet] if the choice depends on a trial that has not ended.
-func (p *Plan) proposeMultiFidelity(index int64, trials []*sweeps.Trial, earlier priorTrials) (sweeps.PlannedTrial, error) {
-	b := p.spec.Budget
-	var trialOfRun []*sweeps.Trial
-	var runs []search.Run
-	runOfTrial := map[int64]int{} // positions in runs, by the index of the trial
-	hasUnfinished := false
-	lineageCount := int64(0)
-	for _, t := range trials {
-		startsLineage := t.Lineage != nil && t.Lineage.First == t.Index
-		if startsLineage {
-			lineageCount++
-		}
-		rung, has := b.rungOf(t.Params)
-		if t.Lineage == nil || !has || (startsLineage && p.spec.IsBaseline(t.Params)) {
-			continue // the trial is from another version of the file, or is the baseline, which has its full budget at once
-		}
-		first, known := runOfTrial[t.Lineage.First]
-		if startsLineage {
-			first = len(runs)
-			known = true
-		}
-		if !known {
-			continue
-		}
-		runOfTrial[t.Index] = len(runs)
-		value := p.promotionCost(t)
-		ended := t.State.Terminal()
-		hasUnfinished = hasUnfinished || !ended
-		trialOfRun = append(trialOfRun, t)
-		runs = append(runs, search.Run{Rung: rung, First: first, Ended: ended, Value: value, Violation: p.spec.MetricConstraints.Violation(t.LastValue)})
-	}
-
+// no trial is left. It fails with [sweeps.ErrNotYet] if the choice depends on a trial that has not ended. For onlyLeader, see needsRestForLeaders.
+func (p *Plan) proposeMultiFidelity(index int64, trials []*sweeps.Trial, earlier priorTrials, onlyLeader bool) (sweeps.PlannedTrial, error) {
+	runs, trialOfRun, lineageCount := p.runsOf(trials)
+	hasUnfinished := slices.ContainsFunc(runs, func(r search.Run) bool { return !r.Ended })
 	var stalled error // a search without patience starts no new configurations, but still promotes
 	if p.nextInitialPlan(trials) == nil {
 		stalled = p.checkPatience(trials)
 	}
 	decision, ok := p.spec.promoter().Next(runs, stalled == nil)
+	if rung, leader := search.Leader(runs, len(p.spec.Budget.Rungs)); onlyLeader && rung >= 0 {
+		ok = leader >= 0
+		decision = search.Decision{Rung: rung + 1, LineageRun: leader, SourceRun: leader, Reason: "it leads, and the rest of run_cap is needed to train it to the full length"}
+	}
 	if ok && decision.SourceRun < 0 { // a new point
 		planned, err := p.startLineage(index, decision.Rung, lineageCount, trials, earlier)
 		if !errors.Is(err, ErrSearchExhausted) {
@@ -71,6 +47,35 @@ func (p *Plan) proposeMultiFidelity(index int64, trials []*sweeps.Trial, earlier
 		return sweeps.PlannedTrial{}, cmp.Or(stalled, ErrSearchExhausted)
 	}
 	return p.continueTrial(index, decision, trialOfRun[decision.LineageRun], trialOfRun[decision.SourceRun], findFailedResume(trials))
+}
+
+// runsOf converts trials to runs. It also returns the trial of each run, and how many lineages have begun.
+func (p *Plan) runsOf(trials []*sweeps.Trial) (runs []search.Run, trialOfRun []*sweeps.Trial, lineageCount int64) {
+	b := p.spec.Budget
+	runOfTrial := map[int64]int{} // positions in runs, by the index of the trial
+	for _, t := range trials {
+		startsLineage := t.Lineage != nil && t.Lineage.First == t.Index
+		if startsLineage {
+			lineageCount++
+		}
+		rung, has := b.rungOf(t.Params)
+		if t.Lineage == nil || !has || (startsLineage && p.spec.IsBaseline(t.Params)) {
+			continue // the trial is from another version of the file, or is the baseline, which has its full budget at once
+		}
+		first, known := runOfTrial[t.Lineage.First]
+		if startsLineage {
+			first = len(runs)
+			known = true
+		}
+		if !known {
+			continue
+		}
+		runOfTrial[t.Index] = len(runs)
+		value := p.promotionCost(t)
+		trialOfRun = append(trialOfRun, t)
+		runs = append(runs, search.Run{Rung: rung, First: first, Ended: t.State.Terminal(), Value: value, Violation: p.spec.MetricConstraints.Violation(t.LastValue)})
+	}
+	return runs, trialOfRun, lineageCount
 }
 
 // findFailedResume returns the promoted trial which showed that the script cannot continue from a checkpoint; nil for none. A failure may have
