@@ -3,8 +3,6 @@ package progress
 import (
 	"fmt"
 	"slices"
-	"strings"
-	"unicode"
 
 	"swath/cli/console"
 	"swath/sweeps"
@@ -50,16 +48,11 @@ func (r *reporter) printUrgentAdvice(list sweeps.Warnings) {
 
 // printMetricSource lets the user notice after the first value that swath reads the wrong number.
 func (r *reporter) printMetricSource(s *sweeps.MetricSource) {
-	same := r.printedSource != nil && r.printedSource.Metric == s.Metric
-	if same && withoutDigits(r.printedSource.Line) == withoutDigits(s.Line) {
-		return
+	isKnown := s.Logger != "" || s.Line != ""
+	if isKnown && s.Metric != r.announcedMetric {
+		r.announcedMetric = s.Metric
+		r.a.Note("reading %s from %s", s.Metric, describeSource(s))
 	}
-	r.printedSource = s
-	text := fmt.Sprintf("reading %s from %s", s.Metric, describeSource(s))
-	if same { // a better line was found
-		text = "now " + text
-	}
-	r.a.Note("%s", text)
 }
 
 // describeSource names the logger or quotes the line that has a metric's values.
@@ -68,18 +61,9 @@ func describeSource(s *sweeps.MetricSource) string {
 	case s.Logger != "":
 		return s.Logger + ", not from printed output"
 	case s.Line == "":
-		return "recorded values, which no printed line has"
+		return "recorded values"
 	}
 	return fmt.Sprintf("%q", s.Line)
-}
-
-func withoutDigits(text string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsDigit(r) {
-			return -1
-		}
-		return r
-	}, text)
 }
 
 // MetricSourceNote describes where a metric is read from, and how many values a trial has. best may be nil.

@@ -62,7 +62,6 @@ func (r *reporter) printResults(ctx context.Context, cl *home.Client, end *sweep
 	}
 	r.printUrgentAdvice(end.AllWarnings)
 	r.printNewWarnings(end.warnings(file).WithoutKind(sweeps.WarnReplacedFiles), "") // that note follows the results
-	r.a.suggestPreloadedImports(ctx, cl, end.Progress, r.f)
 	if end.ReusedTrials > 0 {
 		r.a.Note("%s reused the results of identical trials in other sweeps", console.TrialCount(end.ReusedTrials))
 	}

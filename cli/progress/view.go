@@ -77,7 +77,7 @@ type reporter struct {
 	printedWarnings      map[string]bool      // by warningKey
 	printedRemedy        string               // the last fix for shared files
 	printedAdvice        []sweeps.WarningKind // the notes that were printed
-	printedSource        *sweeps.MetricSource
+	announcedMetric      string               // the metric whose source was printed
 	printedWaitReason    string
 	printedOutage        bool
 	printedSecondChances bool

@@ -9,6 +9,7 @@ import (
 	"swath/internal/lazyregexp"
 	"swath/sweeps"
 	"swath/sweeps/command"
+	"swath/worker/code"
 )
 
 // This file finds text that reaches the program as it is written, although the user expects it to be split or expanded.
@@ -24,7 +25,7 @@ var (
 func (f *File) lintJoinedOptions(task *sweeps.Task, program *command.Program) (all []lintWarning) {
 	for i, item := range task.Command {
 		m := severalOptions().FindStringSubmatch(item)
-		if m == nil || i == 0 || command.IsShellScript(task.Command, i) {
+		if m == nil || i == 0 || command.IsShellScript(task.Command, i) || f.maySplitArguments(task) {
 			continue
 		}
 		secondOption := m[1]
@@ -40,6 +41,13 @@ func (f *File) lintJoinedOptions(task *sweeps.Task, program *command.Program) (a
 		})
 	}
 	return all
+}
+
+// maySplitArguments reports whether a task's script is a shell wrapper that may split an argument into words, as an unquoted $1 does.
+func (f *File) maySplitArguments(task *sweeps.Task) bool {
+	name := command.MainScript(code.CommandWords(f.WorkDir, task)).Name
+	text, _ := code.FileReaderIn(f.WorkDir)(name) // another check reports the error
+	return command.IsShellFile(command.Source{Name: name, Text: text}) && !strings.Contains(string(text), `"$@"`)
 }
 
 // lintLiteralReferences warns about ${name} of a parameter in env and in values. Expanding it would change Hydra's own interpolations.

@@ -7,13 +7,11 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/internal/fileio"
 	"swath/internal/plural"
-	"swath/internal/shell"
 	"swath/proto/wire"
 	"swath/sweeps"
 	"swath/sweeps/spec"
@@ -65,7 +63,8 @@ func (o *ObjectiveFollower) checkTrials(ctx context.Context, cl *home.Client, f 
 	if o.trialsWithoutObjective >= sweeps.MaxTrialsForObjective {
 		return false
 	}
-	choice, err := readObjectiveChoice(ctx, cl, p.ID, f.Spec.AwaitsObjective())
+	trials := func(visit func(*sweeps.Trial) bool) error { return cl.Trials(ctx, string(p.ID), visit) }
+	choice, err := sweeps.ChooseObjective(trials, f.Spec.AwaitsObjective())
 	switch {
 	case err != nil, choice.Trial == nil: // the next message tries again
 	case choice.AwaitsFirstTrial:
@@ -74,6 +73,9 @@ func (o *ObjectiveFollower) checkTrials(ctx context.Context, cl *home.Client, f 
 			o.loader.Note("the search waits for trial 0 before it chooses the objective; naming `metric` in %s avoids that", f.Path)
 		}
 	case choice.Objective.Name == "":
+		if p.Counts.Finished < 2 && p.State == sweeps.SweepRunning { // the next trial may print a score
+			return false
+		}
 		if o.trialsWithoutObjective == 0 {
 			o.loader.warnOfNoObjective(f, choice.Printed, earlierRunHint(ctx, cl, choice.Trial))
 		}
@@ -90,10 +92,6 @@ func (o *ObjectiveFollower) checkTrials(ctx context.Context, cl *home.Client, f 
 	return false
 }
 
-func readObjectiveChoice(ctx context.Context, cl *home.Client, id sweeps.SweepID, isSearch bool) (sweeps.ObjectiveChoice, error) {
-	return sweeps.ChooseObjective(func(visit func(*sweeps.Trial) bool) error { return cl.Trials(ctx, string(id), visit) }, isSearch)
-}
-
 // announce names the objective that a sweep has got. f is the version of its file without one.
 func (o *ObjectiveFollower) announce(ctx context.Context, cl *home.Client, f *File, id sweeps.SweepID, objective sweeps.Objective) {
 	if o.runsSweep {
@@ -101,20 +99,7 @@ func (o *ObjectiveFollower) announce(ctx context.Context, cl *home.Client, f *Fi
 			o.loader.Warn("cannot write the objective to %s: %s", f.Path, console.ErrorLine(err))
 		}
 	}
-	reason := ""
-	choice, _ := readObjectiveChoice(ctx, cl, id, false) // without the trials, no reason is given
-	switch {
-	case choice.Objective.Name != objective.Name: // a user has named it, or an earlier trial has finished since
-	case len(choice.Likely) > 1:
-		reason = fmt.Sprintf(", the first of several equally likely metrics that %s prints (%s)", f.programName(), strings.Join(choice.Likely, ", "))
-	default:
-		slices.SortStableFunc(choice.Printed, func(a, b string) int {
-			return strings.Compare(string(sweeps.InferGoal(b)), string(sweeps.InferGoal(a)))
-		}) // metrics whose name implies a goal come first
-		reason = fmt.Sprintf(", chosen from what %s prints (%s)", f.programName(), plural.List(choice.Printed))
-	}
-	o.loader.Note("the objective is to %s %s%s. To use another one, change `metric` in %s, and repeat `swath run %s`",
-		objective.Goal, objective.Name, reason, f.Path, shell.Quote(f.Path))
+	o.loader.Note("the objective is to %s %s; to use another one, change `metric` in %s", objective.Goal, objective.Name, f.Path)
 }
 
 // writeObjective puts the objective into the user's file, which lacks the flags' values, and may have been edited meanwhile.
@@ -138,24 +123,12 @@ func writeObjective(ctx context.Context, cl *home.Client, f *File, id sweeps.Swe
 	return os.Chtimes(path, chosenAt, chosenAt)
 }
 
-func (f *File) programName() string {
-	return cmp.Or(code.ScriptPath(f.Spec.Task()), f.Spec.Program, "the program")
-}
-
 // warnOfNoObjective says what to do if none of the printed metrics has a name that implies a goal.
 func (a *Loader) warnOfNoObjective(f *File, printed []string, skippedHint string) {
-	nameless := fmt.Sprintf("name the objective in %s, as in `metric: {name: loss, goal: minimize}`, and repeat the command, so that swath looks for the number", f.Path)
-	i := slices.IndexFunc(printed, func(name string) bool { return sweeps.ClassifyName(name) != sweeps.NamesSetting })
-	switch {
-	case len(printed) == 0:
-		a.Warn("%s prints no named metric\nhint: %s\nhint: otherwise, %s", f.programName(), skippedHint, nameless)
-	case i < 0:
-		a.Warn("cannot tell the objective: %s prints %s\nhint: %s\nhint: otherwise, %s", f.programName(), plural.List(printed), skippedHint, nameless)
-	default:
-		a.Warn("cannot tell the objective: %s prints %s\n"+
-			"hint: choose one with `metric: {name: %s, goal: minimize}` if lower is better, or with `goal: maximize` if higher is better\n"+
-			"hint: if it is none of them, %s\nhint: %s", f.programName(), plural.List(printed), printed[i], nameless, skippedHint)
-	}
+	program := cmp.Or(code.ScriptPath(f.Spec.Task()), f.Spec.Program, "the program")
+	a.Warn("cannot tell the objective: %s prints %s\n"+
+		"hint: in %s, set `metric: {name: NAME, goal: minimize}` or `maximize`, and repeat the command\nhint: %s",
+		program, cmp.Or(plural.List(printed), "no named metric"), f.Path, skippedHint)
 }
 
 // earlierRunHint is [sweeps.EarlierRunHint] for a trial's recorded output.

@@ -100,8 +100,7 @@ func (f *File) hiddenFilesNote() string {
 			note += fmt.Sprintf("\nthe absolute path %s is redirected to the trial's own copy, so they are hidden there too", o.Path)
 		}
 	}
-	return note + "\nwhat a trial writes there, including logs, goes to its checkpoint" +
-		"\nhint: if the script needs one of these files, change `outputs` in the sweep file, or move the file"
+	return note
 }
 
 // OutputsNote says what becomes of the trials' outputs; empty if the file lists none.

@@ -74,14 +74,9 @@ func suggestedRunCap(varied []Variation) int {
 	return max(configurations, least) * trialsOfEach
 }
 
-// HasSuggestedRunCap reports whether a sweep file has the run_cap that --vary has written.
-func HasSuggestedRunCap(source []byte) bool {
-	return marksOf(source).hasSuggestedRunCap
-}
-
 // WithoutSuggestedRunCap returns a sweep file without the run_cap that --vary has written.
 func WithoutSuggestedRunCap(source []byte) []byte {
-	if !HasSuggestedRunCap(source) {
+	if !marksOf(source).hasSuggestedRunCap {
 		return source
 	}
 	return withTopLevelKey(source, "run_cap", "")

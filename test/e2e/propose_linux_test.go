@@ -56,7 +56,7 @@ func TestRunOfAProgram(t *testing.T) {
 		t.Fatalf("files were written: %v", files)
 	}
 	harness.RunInProcessWithStdin(t, answering(t, "y"), "run", "train.py", "--home", home, "--set", "width=4", "--http", "off").Want(t, 0).
-		WantStdout(t, "best trial: 2 ").WantStderr(t, "the objective is to maximize val_acc, chosen from what train.py prints (loss, val_acc)")
+		WantStdout(t, "best trial: 2 ").WantStderr(t, "the objective is to maximize val_acc; to use another one, change `metric` in train-2.yaml")
 	written, err := os.ReadFile("train-2.yaml")
 	if err != nil || !strings.Contains(string(written), "\nmetric: {name: val_acc, goal: maximize}\n") || !strings.Contains(string(written), "width: {value: 4}") ||
 		!strings.Contains(string(written), "\nbaseline: defaults") {
@@ -70,7 +70,7 @@ func TestRunOfAProgram(t *testing.T) {
 	if err := os.WriteFile("own.yaml", []byte(command), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	harness.RunInProcess(t, "run", "own.yaml", "--home", home, "--http", "off").Want(t, 0).WantStderr(t, "chosen from what train.py prints (loss, val_acc)")
+	harness.RunInProcess(t, "run", "own.yaml", "--home", home, "--http", "off").Want(t, 0).WantStderr(t, "the objective is to maximize val_acc")
 }
 
 // A result may stand on a line without words. Once it is called loss, swath asks whether that number is meant, and trains nothing again.
@@ -82,7 +82,7 @@ func TestRunOfAProgramWhoseResultHasNoName(t *testing.T) {
 		t.Fatal(err)
 	}
 	harness.RunInProcessWithStdin(t, answering(t, "y"), "run", "train.py", "--home", home, "--set", "width=4", "--http", "off").Want(t, 0).
-		WantStderr(t, "train.py prints no named metric", "in train.yaml, as in `metric: {name: loss, goal: minimize}`")
+		WantStderr(t, "train.py prints no named metric", "in train.yaml, set `metric: {name: NAME, goal: minimize}`")
 	proposed, err := os.ReadFile("train.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -108,7 +108,7 @@ func TestAnObjectiveThatIsChosenLate(t *testing.T) {
 		}
 	}
 	harness.RunInProcess(t, "run", "own.yaml", "--home", t.TempDir(), "--slots", "2", "--http", "off").Want(t, 0).
-		WantStdout(t, "best trial: 0").WantStderr(t, "trial 1 would win by final_accuracy", "equally likely metrics that the program prints (accuracy, f1")
+		WantStdout(t, "best trial: 0").WantStderr(t, "trial 1 would win by final_accuracy", "the objective is to maximize accuracy")
 }
 
 // A program may have constants in place of options, modules where Python does not look, and a GPU in mind that this machine lacks. It may need

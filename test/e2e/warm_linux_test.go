@@ -6,14 +6,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"swath/test/harness"
 )
 
-// A sweep whose trials are slow to begin is told of warm starts. With them, the results are the same, and explain says how
-// each trial was started.
+// With preloaded imports, the results are the same, and explain says how each trial was started.
 func TestPreloadedImports(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("python3"); err != nil {
@@ -27,17 +25,12 @@ func TestPreloadedImports(t *testing.T) {
 		}
 		return path
 	}
-	write("torch_like.py", "") // its name counts as a heavy import
-	write("train.py", `import json, sys, time, torch_like
-time.sleep(1.5)
+	write("train.py", `import json, sys
 for step in 1, 2, 3: print("step=%d loss=%s" % (step, sys.argv[1][5:]))
 `)
 	file := "program: train.py\nmethod: grid\nmetric: {name: loss}\nparameters: {lr: {values: [1, 2, 3]}}\n"
-	harness.RunInProcess(t, "run", write("slow.yaml", file), "--home", home, "--slots", "3").Want(t, 0).WantStderr(t, "add `warm: true` to the sweep file")
-	o := harness.RunInProcess(t, "run", write("quick.yaml", file+"warm: true\n"), "--home", home, "--slots", "1").Want(t, 0)
-	if strings.Contains(o.Err, "warm: true") {
-		t.Errorf("a sweep with warm starts is told of them:\n%s", o.Err)
-	}
+	harness.RunInProcess(t, "run", write("slow.yaml", file), "--home", home, "--slots", "3").Want(t, 0)
+	harness.RunInProcess(t, "run", write("quick.yaml", file+"warm: true\n"), "--home", home, "--slots", "1").Want(t, 0)
 	columns := []string{"--home", home, "--format", "csv", "--columns", "lr,loss", "--sort", "index"}
 	slow, quick := harness.RunInProcess(t, append([]string{"results", "slow"}, columns...)...), harness.RunInProcess(t, append([]string{"results", "quick"}, columns...)...)
 	if slow.Out != quick.Out {

@@ -25,7 +25,7 @@ func TestARangeSearchesAsWithANamedObjective(t *testing.T) {
 	if p.read("t.yaml") != "" {
 		t.Error("plan has saved the file")
 	}
-	p.swath("run"+line).Want(t, 0).WantStderr(t, "Bayesian search", "the objective is to minimize loss").WantStdout(t, "8 finished", "the baseline (trial 0)")
+	p.swath("run"+line).Want(t, 0).WantStderr(t, "bayes over lr", "the objective is to minimize loss").WantStdout(t, "8 finished", "the baseline (trial 0)")
 	p.swath("run --name named"+line).Want(t, 0)
 	const query = " --format csv --sort index --columns lr,loss,test_loss"
 	chosen, named := p.swath("results t"+query).Want(t, 0).Out, p.swath("results named"+query).Want(t, 0).Out
@@ -39,7 +39,7 @@ func TestASearchWithoutAnObjectivePausesAfterItsInitialTrials(t *testing.T) {
 	t.Parallel()
 	p := newTuningProject(t, "energy")
 	const line = "run --run-cap 8 --vary lr=1e-5..1 -- sh t.sh"
-	p.swath(line).Want(t, 1).WantStderr(t, "cannot tell the objective", "{name: energy, goal: minimize}` if lower is better", "it has no objective yet").WantStdout(t, "4 finished")
+	p.swath(line).Want(t, 1).WantStderr(t, "cannot tell the objective: t.sh prints energy", "{name: NAME, goal: minimize}", "it has no objective yet").WantStdout(t, "4 finished")
 	p.write("t.yaml", strings.Replace(p.read("t.yaml"), "\nmetric:", "\nmetric: {name: energy, goal: minimize}", 1))
 	p.swath(line).Want(t, 0).WantStdout(t, "t: 8 trials: 8 finished", "best trial")
 }
