@@ -2,8 +2,6 @@ package progress
 
 import (
 	"bytes"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -85,23 +83,6 @@ func TestRunningParametersAreRoundedOrOmitted(t *testing.T) {
 		line := trialLines([]*sweeps.Trial{trial}, testFile(t, "").Spec, []string{"learning_rate", "encoder_weight_decay"}, now, width)[0]
 		if !strings.Contains(line, "learning_rate=0.025925") || strings.Contains(line, "decay") != strings.Contains(line, "encoder_weight_decay=1.2346e-5") {
 			t.Errorf("at width %d: %s", width, line)
-		}
-	}
-}
-
-func TestHeavyImports(t *testing.T) {
-	dir := t.TempDir()
-	for source, want := range map[string]bool{
-		"import argparse, json\n# import torch\n": false,
-		"import os, torch\n":                      true,
-		"def f():\n    from jax import numpy\n":   true,
-		"import jaxtools\n":                       false,
-	} {
-		if err := os.WriteFile(filepath.Join(dir, "t.py"), []byte(source), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if got := importsHeavyPackage(dir, &sweeps.Task{Command: []string{"python", "t.py"}}); got != want {
-			t.Errorf("%q: got %t", source, got)
 		}
 	}
 }

@@ -84,8 +84,8 @@ func TestAFirstSweepKeepsTheUsersModelAndThoseOfAllTrials(t *testing.T) {
 			t.Parallel()
 			p := newFirstSweepProject(t, "open(args.output_dir + '/model.pt', 'w').write(args.lr)", c.userFile)
 			run := p.swath(varyLR+" --output_dir "+strings.Replace(c.dir, "PROJECT", p.dir, 1)).Want(t, 0)
-			if strings.Contains(run.Err, "warning") || !strings.Contains(run.Err, "checkpoint") {
-				t.Errorf("want a note on the checkpoint, and no warning:\n%s", run.Transcript())
+			if strings.Contains(run.Err, "warning") || !strings.Contains(run.Out, "checkpoints get") {
+				t.Errorf("want the command that fetches the model, and no warning:\n%s", run.Transcript())
 			}
 			if filepath.IsAbs(c.userFile) {
 				c.userFile, _ = filepath.Rel(p.dir, c.userFile)
