@@ -304,7 +304,7 @@ var notProvoked = map[string]string{
 	"if the script needs no GPU":          "needs a GPU that another process uses",
 	"on that host to check its GPUs":      "needs a GPU whose driver fails",
 	"or train with device: cpu":           "needs a GPU that computes wrongly",
-	"`silence_timeout: 1h`":               "needs a trial that is silent for minutes",
+	"`swath stop %[1]s/%[2]d` stops it":   "needs a trial that is silent for minutes",
 	"open the address that `swath ui`":    "only the dashboard shows it",
 	"create a user token with":            "only the dashboard shows it",
 	"to give them up":                     "needs a full disk",
