@@ -222,6 +222,9 @@ func (l Warnings) Notes() (notes []string) {
 // RecordedWarnings returns the warnings that follow from the sweep's record alone. [SweepStatus.AllWarnings] has these and all others.
 func (s *Sweep) RecordedWarnings() Warnings {
 	list := slices.Clip(s.Warnings)
+	if s.Counts.Finished < 2 && !s.State.Terminal() { // the next trial may refute it
+		list = list.WithoutKind(WarnHiddenInput)
+	}
 	excluded := slices.DeleteFunc(slices.Clone(s.Exclusions), func(x Exclusion) bool { return x.NoFiles && s.State.Terminal() })
 	if len(excluded) > 0 && (s.Finished > 0 || !s.State.Terminal()) { // otherwise the trials failed elsewhere too
 		list.Add(s.ExclusionWarning(excluded))

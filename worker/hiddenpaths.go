@@ -59,8 +59,12 @@ func (at *attempt) hiddenInputHint(out sweeps.Outcome) (hint sweeps.Hint) {
 		models = saved
 	}
 	project.IsNewDir = func(dir string) bool { return !fileio.Exists(dir) || at.writeWatcherFor(run.Dir).IsNewDir(dir) }
+	fix := project.OutputsHint(project.EntriesWithout(model, models))
+	if project.StoresVaryingNames(written, at.start.Params) {
+		fix = "move it to a path that `outputs` does not cover, and let the script read it there"
+	}
 	return sweeps.Hintf(sweeps.WarnHiddenInput, "outputs hides %s, and the trial saved no such model, so it may be an input that the trial lacked; "+
-		"hint: to let trials see it, %s", filepath.ToSlash(name), project.OutputsHint(project.EntriesWithout(model, models)))
+		"hint: to let trials see it, %s", filepath.ToSlash(name), fix)
 }
 
 // pathInMessage matches a quoted text, or a word with a slash or a dot.

@@ -86,7 +86,7 @@ func describeCollision(c *sharedfiles.Collision, dir, remedy string) sweeps.Hint
 	text := "each trial overwrites %s, so only the last trial's version remains, and a script that loads it starts from the previous trial's"
 	switch {
 	case c.Read:
-		text = "a trial read %s, which another trial had written, so it may have used that trial's model"
+		text = "a trial read %s, which another trial had written, so it may have used that trial's model or result"
 	case c.Concurrent:
 		text = "concurrent trials overwrite %s, so only one trial's version remains, and a script that reads it back may get another trial's"
 	}

@@ -31,9 +31,12 @@ type wrapperLine struct {
 
 var (
 	// readsAllArguments matches the shell syntax that reaches any argument.
-	readsAllArguments = lazyregexp.New(`\$\{?[@*]|\$#|\$\{#[@*]?\}|\$\{!|\b(?:getopts|shift|BASH_ARGV)\b|\$argv\b|\bfor\s+\w+\s*(?:;|\sdo\b)`)
-	parsesArguments   = lazyregexp.New(`\b(?:getopts?|shift|case)\b`)
-	numberedArgument  = lazyregexp.New(`\$\{([1-9]\d*)|\$([1-9])`)
+	readsAllArguments = lazyregexp.New(`\$\{?[@*]|\$\{!|\b(?:getopts|shift|BASH_ARGV)\b|\$argv\b|\bfor\s+\w+\s*(?:;|\sdo\b)`)
+	// countsArguments matches $#, which reaches no argument by itself, and computedArgument how eval reaches one by its number: \$$i.
+	countsArguments  = lazyregexp.New(`\$#|\$\{#[@*]?\}`)
+	computedArgument = lazyregexp.New(`\\\$\{?\$`)
+	parsesArguments  = lazyregexp.New(`\b(?:getopts?|shift|case)\b`)
+	numberedArgument = lazyregexp.New(`\$\{([1-9]\d*)|\$([1-9])`)
 	// laterArguments matches "$@" and ${@:3}. Its group is the first position.
 	laterArguments = lazyregexp.New(`\$[@*]|\$\{[@*](?::(\d+))?\}`)
 	// unrelatedSyntax matches comments, and the bodies of functions, which have their own arguments. Its group is a string, which has neither.
@@ -83,7 +86,9 @@ func (p *Program) readWrapper(files []Source) {
 		}
 	}
 	syntax = awkProgram().ReplaceAllString(unrelatedSyntax().ReplaceAllString(syntax, "$1"), "")
-	if readsAllArguments().MatchString(syntax) || slices.ContainsFunc(files, func(f Source) bool { return MayAskForParameters(string(f.Text)) }) {
+	counts := countsArguments().MatchString(syntax)
+	readsAll := readsAllArguments().MatchString(syntax) || (counts && computedArgument().MatchString(syntax))
+	if readsAll || slices.ContainsFunc(files, func(f Source) bool { return MayAskForParameters(string(f.Text)) }) {
 		return
 	}
 	for _, m := range numberedArgument().FindAllStringSubmatch(syntax, -1) {
@@ -93,7 +98,8 @@ func (p *Program) readWrapper(files []Source) {
 	w.isCertain = w.target != "" && !hasUnreadScript
 	p.closedWrapper = w
 	p.readsNoArguments = w.lastPosition == 0
-	if target != nil && p.variables != nil { // the script inherits the wrapper's environment
+	// The script inherits the wrapper's environment. Stored sweeps of a wrapper with $# ran without these variables, and must not get them midway.
+	if target != nil && p.variables != nil && !counts {
 		for name, variable := range target.variables {
 			if !regexp.MustCompile(`\b` + regexp.QuoteMeta(variable) + `=`).Match(files[0].Text) {
 				p.variables[name] = cmp.Or(p.variables[name], variable)

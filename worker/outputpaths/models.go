@@ -2,6 +2,7 @@ package outputpaths
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -21,6 +22,7 @@ var (
 	// modelFormat matches the extensions of models, and anyFormat those that also hold other things.
 	modelFormat = lazyregexp.New(`(?i)\.(?:pt|pth|pth\.tar|ckpt|safetensors|keras|onnx|pdparams|model)$`)
 	anyFormat   = lazyregexp.New(`(?i)\.(?:pkl|pickle|joblib|bin|h5|hdf5|npz|zip|tar|msgpack)$`)
+	nameWord    = lazyregexp.New(`[a-z](?:[a-z\d]*[a-z])?`) // without the numbers around it
 	number      = lazyregexp.New(`\d(?:[\d._:e-]*\d)?`)
 )
 
@@ -113,14 +115,19 @@ func differOnlyInDigits(a, b string) bool {
 	return number().ReplaceAllString(a, "") == number().ReplaceAllString(b, "")
 }
 
+// hasValueOf reports whether a name has the text of a parameter that another name lacks.
+func hasValueOf(params sweeps.Params, name, other string) bool {
+	return slices.ContainsFunc(params.Leaves(), func(leaf sweeps.Leaf) bool {
+		value, _ := leaf.Value.(string)
+		return value != "" && strings.Contains(name, value) && !strings.Contains(other, value)
+	})
+}
+
 // HasCounterpart reports whether one of the written files takes the place of a hidden one. Its name may differ in digits, or have the value of
 // one of the trial's parameters. Among the outputs, it may be in any directory, because the name of a run may have random words.
 func (p Project) HasCounterpart(hidden string, written []string, params sweeps.Params) bool {
 	corresponds := func(own, other string) bool {
-		return differOnlyInDigits(own, other) || slices.ContainsFunc(params.Leaves(), func(leaf sweeps.Leaf) bool {
-			value, _ := leaf.Value.(string)
-			return value != "" && strings.Contains(own, value) && !strings.Contains(other, value)
-		})
+		return differOnlyInDigits(own, other) || hasValueOf(params, own, other)
 	}
 	return slices.ContainsFunc(written, func(file string) bool {
 		isAlike := filepath.Ext(file) == filepath.Ext(hidden) && corresponds(filepath.Base(file), filepath.Base(hidden))
@@ -128,21 +135,43 @@ func (p Project) HasCounterpart(hidden string, written []string, params sweeps.P
 	})
 }
 
-// PossibleInput returns a hidden model that a finished trial may have needed; empty for none. The trial wrote no counterpart of it, and it gave
-// the guess, or the script or a config file has its name.
+// PossibleInput returns a hidden model that a finished trial may have needed; empty for none. The trial wrote no counterpart of it, and the
+// script or a config file has its name. The model that gave the guess also counts if the script could compute its name, or no model was stored.
 func (p Project) PossibleInput(hidden, written []string, params sweeps.Params) string {
+	storedNoModel := len(p.storedModels(written)) == 0
 	for _, model := range slices.Concat([]string{p.absolutePath(p.task.OutputsGuess)}, hidden) {
 		isNamed := p.hasName(model)
 		// The script does not compute the names that it has, so stage2.pt is no counterpart of stage1.pt.
 		candidates := slices.DeleteFunc(slices.Clone(written), func(file string) bool {
 			return isNamed && filepath.Base(file) != filepath.Base(model) && p.hasName(file)
 		})
-		isSuspect := isNamed || p.name(model) == p.task.OutputsGuess
+		gaveGuess := p.name(model) == p.task.OutputsGuess
+		isSuspect := isNamed || (gaveGuess && (storedNoModel || p.hasWordsOf(model)))
 		if isSuspect && IsModel(model) && p.Outputs.Covers(p.name(model)) && !p.HasCounterpart(model, candidates, params) {
 			return model
 		}
 	}
 	return ""
+}
+
+// storedModels returns the models among some written files that the entries of outputs cover.
+func (p Project) storedModels(written []string) []string {
+	return slices.DeleteFunc(slices.Clone(written), func(file string) bool { return !IsModel(file) || !p.Outputs.Covers(p.name(file)) })
+}
+
+// StoresVaryingNames reports whether outputs covers a written model whose name has random letters or the value of a parameter. Narrower entries
+// that are made from that name would miss the models of other trials.
+func (p Project) StoresVaryingNames(written []string, params sweeps.Params) bool {
+	return slices.ContainsFunc(p.storedModels(written), func(model string) bool {
+		return !p.hasName(model) && (!p.hasWordsOf(model) || hasValueOf(params, filepath.Base(model), ""))
+	})
+}
+
+// hasWordsOf reports whether the script could compute a file's name from its source, command and settings, unlike a random name.
+func (p Project) hasWordsOf(file string) bool {
+	text := strings.ToLower(fmt.Sprint(p.source, p.task.Command, p.settings))
+	stem := strings.ToLower(strings.TrimSuffix(filepath.Base(file), filepath.Ext(file)))
+	return !slices.ContainsFunc(nameWord().FindAllString(stem, -1), func(word string) bool { return !strings.Contains(text, word) })
 }
 
 // hasName reports whether the script or a config file has the name of a file.

@@ -177,6 +177,8 @@ func TestPossibleInput(t *testing.T) {
 		"a parameter in the name":    {hidden: "out/adam.pt", written: "out/sgd.pt"},
 		"an old file":                {hidden: "out/old.pt out/m.pt", written: "out/m.pt"},
 		"the guess":                  {hidden: "out/m.pt", written: "saved/m.pt", want: "out/m.pt"},
+		"a random name":              {hidden: "out/3f2a9c10.pt", source: "f = a + c", written: "out/b7e1d04c.pt"},
+		"a computed name":            {hidden: "out/teacher2.pt", source: "load(f'out/{start}2.pt'); start = 'teacher'", written: "out/student.pt", want: "out/teacher2.pt"},
 		"a named epoch":              {hidden: "out/e10.pt", source: "load('out/e10.pt')", written: "out/e1.pt"},
 		"a named stage":              {hidden: "out/s1.pt out/s2.pt", source: "load('out/s1.pt'); save('out/s2.pt')", written: "out/s2.pt", want: "out/s1.pt"},
 		"no model":                   {hidden: "out/m.pt", written: "out/log.txt", want: "out/m.pt"},
@@ -193,6 +195,17 @@ func TestPossibleInput(t *testing.T) {
 		p.Outputs, p.task.OutputsGuess = sweeps.Outputs{"out"}, p.name(hidden[len(hidden)-1])
 		if got := p.PossibleInput(hidden, paths(c.written), sweeps.Params{"optimizer": "sgd"}); got != strings.Join(paths(c.want), "") {
 			t.Errorf("%s: the possible input is %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestNamesThatNarrowerEntriesWouldMiss(t *testing.T) {
+	t.Parallel()
+	p := newProject(t, "out/base.pt", "save('out/last.pt'); save(f'out/epoch{e}.pt'); choices = ['sgd', 'adam']", "")
+	p.Outputs = sweeps.Outputs{"out"}
+	for name, want := range map[string]bool{"out/last.pt": false, "out/epoch3.pt": false, "other/b7e1d04c.pt": false, "out/b7e1d04c.pt": true, "out/sgd.pt": true} {
+		if got := p.StoresVaryingNames([]string{p.absolutePath(name)}, sweeps.Params{"optimizer": "sgd"}); got != want {
+			t.Errorf("%s varies: %t, want %t", name, got, want)
 		}
 	}
 }

@@ -33,11 +33,16 @@ func appendTimeUnlessFull(times []time.Time, now time.Time) []time.Time {
 	return append(times, now)
 }
 
+// isSweepFile reports whether a file is one that no trial writes. swath puts the chosen objective there, and reads it again.
+func (f *file) isSweepFile() bool {
+	return len(f.content) > 0 && configfile.IsSweepFile(f.content[0].head)
+}
+
 // mayBeWrittenByUser reports whether the user may have made the writes to a file. Scripts write when they start or end, or with many of their scores.
 func (w *Watcher) mayBeWrittenByUser(path string) bool {
 	const tolerance, startup = 2 * time.Second, 30 * time.Second
 	f := w.files[path]
-	if len(f.content) > 0 && configfile.IsSweepFile(f.content[0].head) {
+	if f.isSweepFile() {
 		return true
 	}
 	mayHaveWeights := slices.Contains([]string{".txt", ".json"}, filepath.Ext(path)) && outputpaths.HasModelName(w.relativePath(path))

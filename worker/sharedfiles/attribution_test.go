@@ -23,7 +23,7 @@ func TestTheUsersOwnEditsAreNotShared(t *testing.T) {
 		trials := []*Trial{p.begin(0), p.begin(1)}
 		for epoch := range 4 {
 			minutes.Add(1)
-			trials[epoch%2].RecordValue(1)
+			trials[epoch%2].RecordValue("loss", 1, true)
 			if !c.withScore {
 				minutes.Add(1)
 			}

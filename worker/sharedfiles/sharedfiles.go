@@ -74,11 +74,12 @@ type Trial struct {
 
 	running            bool
 	startTime, endTime time.Time
-	scoreTimes         []time.Time // when its first values were reported
-	completed          bool        // the script ran to its end, so it has written all its files
-	valueCount         int         // how many the objective has
-	result             float64     // the last value of the objective; NaN for none
-	readFiles          []string    // the files of earlier trials that were read, and not written, while it ran
+	scoreTimes         []time.Time        // when its first values were reported
+	completed          bool               // the script ran to its end, so it has written all its files
+	valueCount         int                // how many the objective has
+	result             float64            // the last value of the objective; NaN for none
+	scores             map[string]float64 // the last value of the objective, and of each metric that could become it
+	readFiles          []string           // the files of earlier trials that were read, and not written, while it ran
 }
 
 // file is what is known of a regular file.
@@ -135,7 +136,7 @@ func (w *Watcher) Begin(key sweeps.TrialKey, params sweeps.Params) *Trial {
 			w.scanOutsidePath(path)
 		}
 	}
-	t := &Trial{watcher: w, key: key, params: params, running: true, startTime: w.now(), result: math.NaN()}
+	t := &Trial{watcher: w, key: key, params: params, running: true, startTime: w.now(), result: math.NaN(), scores: map[string]float64{}}
 	w.trials[key] = t
 	return t
 }
@@ -162,11 +163,15 @@ func (t *Trial) End() {
 	}
 }
 
-// RecordValue records the latest value of the trial's objective.
-func (t *Trial) RecordValue(value float64) {
-	if t != nil {
-		t.watcher.mu.Lock()
-		defer t.watcher.mu.Unlock()
+// RecordValue records the latest value of a metric, if it is a score. The first trials of a sweep may not know which one is the objective.
+func (t *Trial) RecordValue(metric string, value float64, isObjective bool) {
+	if t == nil || (!isObjective && sweeps.InferGoal(metric) == "") {
+		return
+	}
+	t.watcher.mu.Lock()
+	defer t.watcher.mu.Unlock()
+	t.scores[metric] = value
+	if isObjective {
 		t.result = value
 		t.valueCount++
 		t.scoreTimes = appendTimeUnlessFull(t.scoreTimes, t.watcher.now())
@@ -398,7 +403,11 @@ func (t *Trial) recordReads() {
 			continue
 		}
 		if f.unread && !f.atAnyWrite[t.key] {
-			t.readFiles = append(t.readFiles, path)
+			for key, reader := range t.watcher.trials { // any of the running trials may have read it
+				if reader.running && !f.atAnyWrite[key] {
+					reader.readFiles = append(reader.readFiles, path)
+				}
+			}
 		}
 		// Most systems record only the first read after a write.
 		f.unread = os.Chtimes(path, info.ModTime().Add(-time.Second), time.Time{}) == nil

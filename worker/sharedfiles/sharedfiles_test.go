@@ -195,12 +195,12 @@ func TestConcurrentTrialsThatWereStopped(t *testing.T) {
 	}{{"model.pt", 1, true}, {"model-64.pt", 3, true}, {"model-64.pt", 2, false}} {
 		p := newProject(t)
 		completed, stopped := p.begin(0), p.begin(1)
-		completed.RecordValue(1)
+		completed.RecordValue("loss", 1, true)
 		for epoch := range 3 {
-			completed.RecordValue(1)
+			completed.RecordValue("loss", 1, true)
 			saves(c.file)(p, 0, epoch)
 			if epoch < c.values {
-				stopped.RecordValue(1)
+				stopped.RecordValue("loss", 1, true)
 			}
 		}
 		stopped.End()
@@ -218,17 +218,76 @@ func TestAScriptThatSkipsItsTraining(t *testing.T) {
 		p := newProject(t)
 		first := p.begin(0)
 		p.write("model.pt", "weights")
-		first.RecordValue(0.5)
+		first.RecordValue("loss", 0.5, true)
 		first.End()
 		second := p.begin(1)
 		if err := os.Chtimes(filepath.Join(p.Dir, "model.pt"), p.clock.Add(time.Second), time.Time{}); err != nil { // as a read does
 			t.Fatal(err)
 		}
-		second.RecordValue(map[bool]float64{true: 0.5, false: 0.6}[sameResult])
+		second.RecordValue("loss", map[bool]float64{true: 0.5, false: 0.6}[sameResult], true)
 		second.End()
 		if c := second.Collision(true); (c != nil && c.Read) != (sameResult && runtime.GOOS == "linux") {
 			t.Errorf("with the same result %t, the collision is %+v", sameResult, c)
 		}
+	}
+}
+
+func TestSkippedTrainingWithTwoSlotsAndNoObjective(t *testing.T) {
+	t.Parallel()
+	const sweepFile = "command: python t.py\nmethod: grid\nparameters:\n  lr: {values: [1, 2]}\n"
+	type scores map[string]float64
+	for name, c := range map[string]struct {
+		file, text       string
+		scores           scores
+		isRead, isShared bool
+	}{
+		"the same scores":      {"r.json", "1", scores{"acc": 0.5, "loss": 2, "seconds": 1}, true, true},
+		"some of the scores":   {"r.json", "1", scores{"acc": 0.5}, true, true},
+		"no score":             {"r.json", "1", nil, true, true},
+		"a score that differs": {"r.json", "1", scores{"acc": 0.5, "loss": 3}, true, false},
+		"only a tie":           {"r.json", "1", scores{"acc": 0.5, "loss": 2}, false, false},
+		"the sweep file":       {"t.yaml", sweepFile, scores{"acc": 0.5, "loss": 2}, true, false},
+	} {
+		p := newProject(t)
+		end := func(trial *Trial, values scores) *Collision {
+			for metric, value := range values {
+				trial.RecordValue(metric, value, false)
+			}
+			trial.End()
+			return trial.Collision(true)
+		}
+		writer, neighbor := p.begin(0), p.begin(1)
+		p.write(c.file, c.text)
+		end(writer, scores{"acc": 0.5, "loss": 2, "seconds": 60})
+		end(neighbor, scores{"acc": 0.6})
+		reader, faster := p.begin(2), p.begin(3)
+		if c.isRead {
+			if err := os.Chtimes(filepath.Join(p.Dir, c.file), p.clock.Add(time.Second), time.Time{}); err != nil { // as a read does
+				t.Fatal(err)
+			}
+		}
+		if found := end(faster, scores{"acc": 0.7}); found != nil {
+			t.Errorf("%s: a trial with its own score has the collision %+v", name, found)
+		}
+		if found := end(reader, c.scores); (found != nil) != (c.isShared && runtime.GOOS == "linux") {
+			t.Errorf("%s: the collision is %+v", name, found)
+		}
+	}
+}
+
+func TestLookingForAModelIsNoTrialsRead(t *testing.T) {
+	t.Parallel()
+	p := newProject(t)
+	p.clock = p.clock.Add(-10 * time.Second) // access times come from a coarse clock
+	for i := range 2 {
+		trial := p.begin(i)
+		p.write(fmt.Sprintf("clf_%d.pkl", i), "weights")
+		trial.RecordValue("acc", 0.5, true)
+		trial.End()
+		if c := trial.Collision(true); c != nil {
+			t.Errorf("after trial %d, the collision is %+v", i, c)
+		}
+		outputpaths.IsModel(filepath.Join(p.Dir, "clf_0.pkl")) // it reads the header
 	}
 }
 
