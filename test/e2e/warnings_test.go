@@ -88,6 +88,9 @@ notify: [c]
 		t.Helper()
 		for _, kind := range sweeps.WarningKinds() {
 			want := (kind.Level() >= level || kind == sweeps.WarnFilesChanged || kind == sweeps.WarnReplacedFiles) && !(ownAmbiguity && kind == sweeps.WarnAmbiguous)
+			if output == "the notification" && kind == sweeps.WarnSilent { // it has one of its own, unless the trial ends first
+				continue
+			}
 			if hasSummary := output == "watch s" || output == "rerun"; hasSummary && slices.Contains(notesOfRuns, kind) {
 				want = true
 			}
