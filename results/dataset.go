@@ -21,6 +21,8 @@ type Data struct {
 	// Texts are the distinct values of a column that is not numeric, in their order. Values are then indices in this list. The value null
 	// of a parameter is the last text, "null".
 	Texts []string `json:"texts,omitempty"`
+	// ErrorKinds has the [sweeps.ErrorKind] of each text of the column of errors.
+	ErrorKinds []string `json:"error_kinds,omitempty"`
 	// Values has a number for each row; NaN where the row has none.
 	Values []float64 `json:"-"`
 }
@@ -101,6 +103,10 @@ func (d *Dataset) Data() ([]Data, error) {
 	}
 	for _, c := range builtinColumns("attempts", "worker", "duration_s", "class", "error") {
 		add(OfTrial, c.Name(), c)
+	}
+	errorColumn := &out[len(out)-1]
+	for _, message := range errorColumn.Texts {
+		errorColumn.ErrorKinds = append(errorColumn.ErrorKinds, sweeps.ErrorKind(message))
 	}
 	if f, is, viewErr := d.Fields.resolveMetricView(d.Objective.Name + ".last_step"); is && viewErr == nil {
 		add(OfLastStep, d.Objective.Name, Column{field: f})

@@ -1,12 +1,14 @@
 package results
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
 
 	"swath/sweeps"
+	"swath/sweeps/columns"
 )
 
 // maxGroups limits the groups of an answer, because they are all in memory until it is complete.
@@ -46,6 +48,9 @@ func newGrouping(q Question, a *Answer) (*grouping, error) {
 		if err != nil {
 			return nil, invalidf("--group-by: %w", err)
 		}
+		if q.ErrorsByKind && f.key == (columns.Key{Name: columns.Error}) {
+			f.get = firstErrorOfKind(f.get)
+		}
 		if !slices.ContainsFunc(g.keyFields, func(other field) bool { return other.name == f.name }) {
 			g.keyFields = append(g.keyFields, f)
 			a.Hints = append(a.Hints, f.hint)
@@ -71,6 +76,17 @@ func newGrouping(q Question, a *Answer) (*grouping, error) {
 		g.addTrialCountToDefaults()
 	}
 	return g, g.parseSortKeys(q.Sort, a)
+}
+
+// firstErrorOfKind returns a getter that replaces each error by the first one of its kind that it has read.
+func firstErrorOfKind(get func(Cursor) value) func(Cursor) value {
+	first := map[string]string{}
+	return func(c Cursor) value {
+		message := get(c).str
+		kind := sweeps.ErrorKind(message)
+		first[kind] = cmp.Or(first[kind], message)
+		return textValue(first[kind])
+	}
 }
 
 func (g *grouping) hasTrialCount() bool {

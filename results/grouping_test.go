@@ -231,3 +231,42 @@ func TestDefaultColumnsCountTrialsWithoutResult(t *testing.T) {
 		}
 	}
 }
+
+func TestErrorsAreGroupedByKind(t *testing.T) {
+	file, err := spec.Parse([]byte("method: grid\nprogram: a.py\nparameters: {x: {values: [1, 2, 3]}}\n"), "a.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var trials []*sweeps.Trial
+	for i, message := range []string{"worker 17 died", "worker 23 died", "no data"} {
+		trials = append(trials, &sweeps.Trial{
+			TrialKey: sweeps.TrialKey{Index: int64(i)}, State: sweeps.TrialFailed, Outcome: sweeps.Outcome{Class: sweeps.ClassExit, Message: message},
+		})
+	}
+	for byKind, want := range map[bool]int{true: 2, false: 3} {
+		a, err := Question{GroupBy: "error", Agg: "count()", Sort: "-count()", ErrorsByKind: byKind}.Ask(file, TrialsOf(trials), start0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if groups := a.Groups.Groups; len(groups) != want || (byKind && groups[0].By["error"] != "worker 17 died") {
+			t.Errorf("by kind %v: the groups are %v", byKind, groups)
+		}
+	}
+	batches, err := TrialsOf(trials).ByColumn()
+	if err != nil {
+		t.Fatal(err)
+	}
+	data, err := NewDataset(Source{File: file, Batches: batches}, start0).Data()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range data {
+		if c.Name != "error" {
+			continue
+		}
+		kindOf := func(row int) string { return c.ErrorKinds[int(c.Values[row])] }
+		if kindOf(0) != kindOf(1) || kindOf(0) == kindOf(2) {
+			t.Errorf("the kinds of %q are %q", c.Texts, c.ErrorKinds)
+		}
+	}
+}

@@ -19,6 +19,8 @@ type Question struct {
 	// trials of a group share, separated by commas. Agg has the aggregates, as in "mean(loss), count()"; empty
 	// for the mean of the objective and its uncertainty.
 	GroupBy, Agg string
+	// ErrorsByKind puts the errors of one [sweeps.ErrorKind] into one group, which shows the first of them.
+	ErrorsByKind bool
 
 	// Pareto asks for the trials that no other trial dominates in the given numbers: names as in Sort, or Goals.
 	Pareto string

@@ -73,7 +73,7 @@ func (r *reporter) printResults(ctx context.Context, cl *home.Client, end *sweep
 		r.a.Note("note: %s", sweeps.BreakMessageIntoLines(w.String()))
 	}
 	r.a.Note("")
-	lines := strings.Split(text.String(), "\n")
+	lines := strings.Split(r.a.WithConnFlags(text.String()), "\n")
 	for i, line := range lines {
 		if onTerminal || !unwrappedLine().MatchString(line) {
 			lines[i] = console.Wrap(line, opt.MaxWidth)

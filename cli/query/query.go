@@ -164,7 +164,7 @@ func (s *SweepSet) Objective() string { return results.ObjectiveOf(s.Files...).N
 
 // Question converts q into the question that is sent to the coordinator.
 func (s *SweepSet) Question(q results.Question, show string) wire.Question {
-	out := wire.Question{Where: q.Where, Sort: q.Sort, Limit: q.Limit, Show: show, GroupBy: q.GroupBy, Agg: q.Agg, Pareto: q.Pareto, Shortlist: q.Shortlist}
+	out := wire.Question{Where: q.Where, Sort: q.Sort, Limit: q.Limit, Show: show, GroupBy: q.GroupBy, Agg: q.Agg, Pareto: q.Pareto, Shortlist: q.Shortlist, ErrorsByKind: q.ErrorsByKind}
 	for _, st := range s.Sweeps {
 		out.Sweeps = append(out.Sweeps, string(st.ID))
 	}

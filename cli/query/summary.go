@@ -29,7 +29,7 @@ func (a *Runner) Summarize(ctx context.Context, cl *home.Client, st *sweeps.Swee
 		}
 		return found.Rows
 	}
-	summary := analysis.Conclude(file, queryRows(""))
+	summary := analysis.ConcludeSweep(st.Name, file, queryRows(""))
 	if commonStep := summary.CommonStepColumn(); commonStep != "" {
 		values := map[int64]float64{}
 		for _, r := range queryRows(commonStep) {

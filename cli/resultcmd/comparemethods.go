@@ -55,7 +55,7 @@ func (a *commands) summarize(ctx context.Context, cl *home.Client, sweep string,
 		return nil, nil, nil, err
 	}
 	if len(opt.by) == 0 {
-		return st, file, analysis.Conclude(file, found.Rows), nil
+		return st, file, analysis.ConcludeSweep(st.Name, file, found.Rows), nil
 	}
 	separated, err := spec.ParseWithSeparate(st.Source, st.File, opt.by)
 	if err != nil {
@@ -65,7 +65,7 @@ func (a *commands) summarize(ctx context.Context, cl *home.Client, sweep string,
 	for _, name := range opt.by {
 		rows = a.dropBaselineWithout(name, file, rows)
 	}
-	summary := analysis.Conclude(separated, rows)
+	summary := analysis.ConcludeSweep(st.Name, separated, rows)
 	if summary.Parts == nil {
 		return nil, nil, nil, fmt.Errorf("%w: the selected trials of sweep %q do not differ in %s", sweeps.ErrNotFound, st.Name, strings.Join(opt.by, " or "))
 	}

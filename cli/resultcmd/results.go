@@ -197,6 +197,7 @@ func (a *commands) queryGroups(ctx context.Context, cl *home.Client, set *query.
 	if opt.agg == "" && len(set.Sweeps) == 1 {
 		q.Limit = 0 // the summary may change the order
 	}
+	q.ErrorsByKind = !format.IsMachineReadable()
 	groups, hints, err := cl.QueryGroups(ctx, set.Question(q, ""))
 	if err != nil {
 		return groups, err

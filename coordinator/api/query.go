@@ -24,7 +24,7 @@ func (s *sweepService) QueryTrials(r *pb.QueryTrialsRequest, stream queryStream)
 	}
 	q := results.Question{
 		Where: r.GetWhere(), Sort: r.GetSort(), Limit: wire.MaxQueryTrials, GroupBy: r.GetGroupBy(), Agg: r.GetAgg(), Pareto: r.GetPareto(),
-		Shortlist: r.GetShortlist(),
+		Shortlist: r.GetShortlist(), ErrorsByKind: r.GetErrorsByKind(),
 	}
 	byColumn := r.GetByColumn() && !q.IsGrouped()
 	isBelowMax := r.GetLimit() > 0 && r.GetLimit() < wire.MaxQueryTrials

@@ -106,6 +106,8 @@ func (c *Conclusion) baselineSentences() []string {
 		sentence = fmt.Sprintf("The baseline (trial %d) has no result: %s.", s.Trials[0], s.MissingTrialsText())
 	case s.InfeasibleTrials > 0:
 		sentence = fmt.Sprintf("A metric constraint excludes %s.", name)
+	case !c.hasSeveralResults():
+		return nil
 	case b.isUnbeaten():
 		sentence = fmt.Sprintf("No configuration beat %s.", name)
 	default:
@@ -113,6 +115,9 @@ func (c *Conclusion) baselineSentences() []string {
 	}
 	return []string{sentence}
 }
+
+// hasSeveralResults reports whether there is anything to compare. A configuration without a result has not lost.
+func (c *Conclusion) hasSeveralResults() bool { return len(withResult(c.Configurations)) > 1 }
 
 // gainSentence gives the scores of the winner and the baseline, and says what their difference shows.
 func (c *Conclusion) gainSentence() string {
@@ -130,7 +135,7 @@ func (c *Conclusion) gainSentence() string {
 	case b.hasIdenticalSeeds: // a note says what that means
 		return scores + "."
 	case !hasInterval && b.Gain > 0:
-		return fmt.Sprintf("%s, but the best of %d configurations may be ahead by luck.", scores, len(c.Configurations))
+		return fmt.Sprintf("%s, but the best of %d configurations may be ahead by luck.", scores, len(withResult(c.Configurations)))
 	case !hasInterval:
 		return scores + ", which may be luck."
 	case !b.isSignificant():
@@ -146,6 +151,8 @@ func (c *Conclusion) gainNote() string {
 	b := c.Baseline
 	_, factor := c.namer.labels.Of(c.Metric)
 	switch {
+	case !c.hasSeveralResults():
+		return "only the baseline has a result"
 	case b.isUnbeaten():
 		return "none beat the baseline"
 	case b.isSignificant() && b.Gain > 0:

@@ -87,9 +87,9 @@ type Conclusion struct {
 	mayOvertake         []*Configuration // those that may overtake the best one with more training
 	constraints         string           // the metric constraints
 	isGrid              bool
-	unseeded            bool // no trial has a seed
-	bestDiffersFromLast bool // the best value of some trial is not its last value
-	bestFailedTrial     *results.Row
+	unseeded            bool          // no trial has a seed
+	bestDiffersFromLast bool          // the best value of some trial is not its last value
+	unfinishedLeaders   []results.Row // failed and cancelled trials that were ahead of the winner
 	rangeEdges          []rangeEdge
 	groupingNote        string // for groups: the note on the configurations that they were compared on
 	omitsUnmatched      bool   // for groups: configurations that some groups lack were left out
@@ -97,7 +97,15 @@ type Conclusion struct {
 
 // Conclude summarizes a sweep from its trials.
 func Conclude(file *spec.Spec, rows []results.Row) *Conclusion {
-	return ConcludeFor(RankedMetric(file, rows), file, rows)
+	return ConcludeSweep("", file, rows)
+}
+
+// ConcludeSweep is like [Conclude], for a summary whose notes are shown. Their commands need the name of the sweep.
+func ConcludeSweep(name string, file *spec.Spec, rows []results.Row) *Conclusion {
+	c := newConclusion(rank(RankedMetric(file, rows), file, rows, rolesOf(file, rows)), newNamer(file, rows))
+	c.namer.sweep = name
+	c.conclude()
+	return c
 }
 
 // ConcludeDataset is like [Conclude] for the trials of a dataset that match a filter expression. If some trials were stopped early,
@@ -111,7 +119,7 @@ func ConcludeDataset(d *results.Dataset, where string) (*Conclusion, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := Conclude(d.Source().File, rows)
+	c := ConcludeSweep(d.Source().Name, d.Source().File, rows)
 	if !d.HasCurves() {
 		return c, nil
 	}
@@ -195,7 +203,9 @@ func (c *Conclusion) conclude() {
 			c.Baseline = c.markBaseline()
 		}
 		c.setGainOverBaseline()
-		c.bestFailedTrial = c.findBestFailedTrial(c.rows)
+		if len(c.feasible) > 0 && len(c.ParetoFront) == 0 {
+			c.unfinishedLeaders = c.findUnfinishedLeaders(c.feasible[0])
+		}
 		if !isPopulation {
 			c.rangeEdges = c.findRangeEdges()
 		}

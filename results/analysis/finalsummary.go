@@ -79,8 +79,10 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 		notes = conclusion.writeParetoFrontCaption(&b, summary, goals)
 	case !opt.ObjectiveCandidates.WithholdWinner() || summary.HasIdenticalResults:
 		lines, notes = conclusion.bestTrialLinesAndNotes(&b, d, rows, summary, hasParameters)
-		fallthrough
-	default:
+	case conclusion.UnscoredTrialsNote() != "": // the winner is ambiguous, so the notes about the ranking are omitted
+		notes = []Line{{"note", conclusion.UnscoredTrialsNote()}}
+	}
+	if len(goals) == 0 {
 		b.WriteString(AmbiguityText(name, d.Objective.Name, opt.Derived, opt.ObjectiveCandidates))
 	}
 	b.WriteString(FormatLines(slices.Concat(lines, opt.Output, notes)))

@@ -61,14 +61,14 @@ func (c *Conclusion) configurationOfSeeds(runs []*seedRun, numbers map[string]in
 }
 
 // setTunedResults sets the tuned results of the parts of one problem.
-func setTunedResults(parts []*Conclusion) {
+func (c *Conclusion) setTunedResults(parts []*Conclusion) {
 	var all, fresh []*Configuration
 	numbers := map[string]int{}
 	for _, part := range parts {
 		t := &part.tunedResult
 		*t = tunedResult{mean: math.NaN(), halfWidth: math.NaN(), difference: math.NaN(), differenceHalfWidth: math.NaN()}
 		t.configurations = count(part.TriedConfigurations(), func(tried TriedConfiguration) bool { return tried.feasible })
-		if len(part.Configurations) == 0 || part.Configurations[0].Count == 0 {
+		if len(part.Configurations) == 0 || part.Configurations[0].Count == 0 || c.isPrunedPart(part) {
 			continue
 		}
 		t.configuration = part.Configurations[0]
@@ -99,6 +99,18 @@ func setTunedResults(parts []*Conclusion) {
 		s.squares = all[i].squares
 		s.freedom = all[i].freedom
 	}
+}
+
+// isPrunedPart reports whether all trials of a part were stopped for being behind, so that its scores are from the middle of training.
+// Compared values keep their scores, with a caveat, because their differences need them.
+func (c *Conclusion) isPrunedPart(part *Conclusion) bool {
+	_, plateau := c.file.EarlyTerminate.(search.Plateau)
+	if !part.AllStoppedEarly || c.file.EarlyTerminate == nil || plateau || c.ComparedParams() != nil {
+		return false
+	}
+	return slices.ContainsFunc(c.Parts, func(other *Conclusion) bool {
+		return !other.AllStoppedEarly && len(other.feasible) > 0 && c.Goal.Better(float64(other.feasible[0].Mean), float64(part.Configurations[0].Mean))
+	})
 }
 
 // winnerCandidateCount returns how many configurations could have been selected instead of the winner, including it.
@@ -160,13 +172,18 @@ func PairCount(values int) int { return values * (values - 1) / 2 }
 // compareParts measures the winners of all parts, and compares those of each problem with the best one.
 func (c *Conclusion) compareParts() {
 	for _, parts := range c.partsByProblem() {
-		setTunedResults(parts)
+		c.setTunedResults(parts)
 		feasible := slices.DeleteFunc(slices.Clone(parts), func(p *Conclusion) bool {
 			return p.tunedResult.configuration == nil || p.tunedResult.configuration.InfeasibleTrials > 0
 		})
 		if c.ComparedParams() != nil && len(feasible) > 0 {
 			best := feasible[0]
 			best.tunedResult.verdict = PartBest
+			for _, part := range parts {
+				if len(part.feasible) == 0 { // the part has no leader of its own to measure its trials against
+					c.unfinishedLeaders = append(c.unfinishedLeaders, part.findUnfinishedLeaders(best.tunedResult.configuration)...)
+				}
+			}
 			for _, part := range feasible[1:] {
 				e := weightedSumOfWinners(weightedPart{part, 1}, weightedPart{best, -1})
 				t := &part.tunedResult

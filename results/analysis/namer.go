@@ -13,6 +13,7 @@ import (
 // namer writes the values of parameters, which name configurations and parts.
 type namer struct {
 	file        *spec.Spec
+	sweep       string            // the name of the sweep, for commands; may be empty
 	labels      spec.Labels       // what the text calls parameters and metrics
 	shortValues map[string]string // what it calls long values, such as prompts
 }

@@ -13,8 +13,9 @@ import (
 // collectNotes returns the caveats that follow the summary's main sentences. To add one, add its method to the list.
 func (c *Conclusion) collectNotes() (notes []string) {
 	for _, note := range []func() string{
+		c.UnscoredTrialsNote, c.failedLeadersNote, c.cancelledLeadersNote,
 		c.inferredRolesNote, c.seedShiftsNote, c.unevenFoldsNote, c.identicalSeedsNote, c.repeatedSeedNote, c.prunedSeedsNote, c.survivorBiasNote, c.singleExtensionNote,
-		c.earlyRankNote, c.failedTrialNote, c.failurePatternsNote, c.lastValueWinnerNote, c.rangeEdgesNote, c.partEdgesNote, c.unequalTuningNote,
+		c.earlyRankNote, c.failurePatternsNote, c.lastValueWinnerNote, c.rangeEdgesNote, c.partEdgesNote, c.unequalTuningNote,
 		c.stillImprovingNote, c.missingResultsNote,
 	} {
 		if text := note(); text != "" {
@@ -159,33 +160,6 @@ func (c *Conclusion) singleExtensionNote() string {
 		return ""
 	}
 	return "The winner extends one selected trial, so its result is optimistic beside the means of the others."
-}
-
-// findBestFailedTrial returns the failed trial with the best value, if that value beats the leader. A script may crash after its last epoch.
-func (c *Conclusion) findBestFailedTrial(rows []results.Row) (found *results.Row) {
-	if len(c.feasible) == 0 || len(c.ParetoFront) > 0 {
-		return nil
-	}
-	leader := c.feasible[0]
-	best := float64(leader.Mean)
-	for i := range rows {
-		r := &rows[i]
-		if r.State == sweeps.TrialFailed && r.Class != sweeps.ClassDiverged && r.HasFeasibleValue(c.Metric) && c.Goal.Better(r.Best[c.Metric], best) &&
-			!slices.Contains(leader.Trials, r.Index) {
-			row := *r // a copy does not keep all rows in memory
-			found, best = &row, r.Best[c.Metric]
-		}
-	}
-	return found
-}
-
-func (c *Conclusion) failedTrialNote() string {
-	if c.bestFailedTrial == nil {
-		return ""
-	}
-	_, factor := c.namer.labels.Of(c.Metric)
-	return fmt.Sprintf("Trial %d reached %s %s and could have won, but it failed and is excluded.",
-		c.bestFailedTrial.Index, c.namer.displayName(c.Metric), results.FormatNumber(factor*c.bestFailedTrial.Best[c.Metric]))
 }
 
 // lastValueWinnerNote warns if the last values of the trials give another winner than their best values. A noisy curve has a better best value

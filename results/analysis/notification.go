@@ -12,7 +12,7 @@ import (
 // parameters, as [Report] prints them. rows are the dataset's trials, as [results.Dataset.Rows] returns them.
 func NotificationText(d *results.Dataset, rows []results.Row) string {
 	file := d.Source().File
-	conclusion := Conclude(file, rows)
+	conclusion := ConcludeSweep(d.Source().Name, file, rows)
 	summary := conclusion.Ranking().Summary(rows)
 	b := bytes.NewBufferString(summary.Sentence() + "\n")
 	if len(file.ParetoObjectives()) == 0 {

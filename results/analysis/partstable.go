@@ -97,15 +97,24 @@ func (c *Conclusion) buildPartsTable() *PartsTable {
 			Configurations: found.configurations, Caveats: found.caveats, Notes: part.rowNotes(), OtherMetrics: part.OtherMetrics,
 		}
 		if s := found.configuration; s != nil {
-			row.Configuration = part.configurationLabel(s)
+			row.tunedParams = c.tunedParamsOf(part, s)
+			row.Configuration = part.labelWithParams(s, row.tunedParams)
 			row.Params = s.Params
 			row.BestTrial = s.BestTrial
-			row.tunedParams = part.VaryingParams
 		}
 		t.Rows = append(t.Rows, row)
 	}
 	t.Caption = c.tableCaption(t)
 	return t
+}
+
+// tunedParamsOf returns the parameters that describe a part's configuration: all that vary in the sweep, even if the part has only one value.
+func (c *Conclusion) tunedParamsOf(part *Conclusion, s *Configuration) []string {
+	return slices.DeleteFunc(slices.Clone(c.VaryingParams), func(name string) bool {
+		_, has := s.Params.Get(name)
+		appliesToPart := has || slices.Contains(part.VaryingParams, name)
+		return !appliesToPart || slices.Contains(c.roles.separate, name) || slices.Contains(c.PartParams(), name)
+	})
 }
 
 // maxLabelWidth limits the width of a value that names a row or a column.
@@ -133,7 +142,9 @@ func (c *Conclusion) rowNotes() (notes []string) {
 		}
 	}
 	s, fresh := c.tunedResult.configuration, c.tunedResult.freshSeeds
-	if s == nil {
+	if s == nil && c.AllStoppedEarly {
+		return []string{"all trials were stopped early"}
+	} else if s == nil {
 		return []string{"no result"}
 	}
 	addIf(s.InfeasibleTrials > 0, "violates a constraint")

@@ -57,10 +57,15 @@ func ResultRuleName(file *spec.Spec, metric string) string { return file.Aggrega
 
 // configurationLabel lists a configuration's values of the parameters that vary.
 func (c *Conclusion) configurationLabel(s *Configuration) string {
+	return c.labelWithParams(s, c.VaryingParams)
+}
+
+// labelWithParams lists a configuration's values of the named parameters.
+func (c *Conclusion) labelWithParams(s *Configuration, names []string) string {
 	if c.isBaselineWithScriptDefaults(s) {
 		return "the baseline"
 	}
-	return c.namer.formatParams(s.Params, c.VaryingParams, c.Configurations)
+	return c.namer.formatParams(s.Params, names, c.Configurations)
 }
 
 // setNames sets a configuration's label and its released name.

@@ -106,8 +106,10 @@ func (c *Conclusion) whyNoWinner(objective string, summary results.Summary) stri
 // bestTrialLabel is "best trial", which scripts read, unless the leading trial is no valid winner.
 func (c *Conclusion) bestTrialLabel(summary results.Summary) string {
 	switch {
-	case cmp.Or(summary.Best, summary.Nearest).State == sweeps.TrialFailed:
+	case summary.Counts.Finished == 0:
 		return "no trial has finished. The best so far"
+	case cmp.Or(summary.Best, summary.Nearest).State != sweeps.TrialFinished:
+		return "no finished trial has a result. The best so far"
 	case summary.Best != nil:
 		return "best trial"
 	case summary.InfeasibleCount+summary.Unchecked < summary.Counts.Finished && c.hasRepeatedTrials():

@@ -52,7 +52,8 @@ func (s *Sweep) winnerText(winner string) string {
 	case scores != "" && s.Total == 1:
 		return scores
 	case s.MayBe.WithholdWinner():
-		return fmt.Sprintf("The metric is ambiguous: several printed numbers could be %s. The command swath results %s lists the candidates.", s.data.Metric, s.Name)
+		return strings.TrimSpace(fmt.Sprintf("The metric is ambiguous: several printed numbers could be %s. The command swath results %s lists the candidates. %s",
+			s.data.Metric, s.Name, s.conclusion.UnscoredTrialsNote()))
 	case s.labeledConclusion.Answer == "":
 		return fmt.Sprintf("%s finished, but none has a finite value of %s.", pluralize(finished, "trial"), s.data.Metric)
 	}
@@ -108,7 +109,7 @@ func (s *Sweep) effectSentences() []string {
 
 // conclude computes the summary, and reads the curves that decide it.
 func (s *Sweep) conclude() error {
-	s.conclusion = analysis.Conclude(s.File, s.Rows)
+	s.conclusion = analysis.ConcludeSweep(s.Name, s.File, s.Rows)
 	s.conclusion.Catalog = s.Catalog
 	if s.ReadSelectedStep != nil {
 		if err := s.conclusion.AddOtherMetrics(s.ReadSelectedStep); err != nil {

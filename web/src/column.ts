@@ -12,6 +12,7 @@ export interface Column {
   goal?: 'minimize' | 'maximize' // of a column of best values
   peaked?: boolean // whether such a column differs from the last values in a trial that has ended
   texts?: string[] // of a column of strings: its values are indices into this list
+  error_kinds?: string[] // for each text of the column of errors, a key that ignores the numbers in it
   short?: string // the name of a parameter without the groups that it does not need
   values: Float64Array // at least as long as there are trials
   factor?: number // by which pages multiply the values of a metric

@@ -918,6 +918,8 @@ export class SweepModel {
       else if (c.name in trial) v = trial[c.name]
       else continue
       c.values[at] = encodeValueInterningText(c, v)
+      // Only the coordinator knows the kind of a new error.
+      if (c.name === 'error' && r.state === 'failed') complete &&= c.error_kinds?.[c.values[at]!] !== undefined
     }
     // A parameter gets a column only once it has two values, as the outer one of a grid does late. The columns may be
     // behind a running trial, so its end counts again.

@@ -549,28 +549,36 @@ function FailureReasons({ model, outOfTime }: { model: SweepModel; outOfTime: bo
     model.failed.forEach((bad, row) => {
       const text = bad && !(outOfTime && model.state(row) === 'cancelled') && error.texts![error.values[row]!]
       if (!text) return
-      const failedRows = rows.get(text)
+      const kind = error.error_kinds?.[error.values[row]!] ?? text
+      const failedRows = rows.get(kind)
       if (failedRows) failedRows.push(row)
-      else rows.set(text, [row])
+      else rows.set(kind, [row])
     })
   }
   if (rows.size === 0) return null
-  const reasons = [...rows].sort((a, b) => b[1].length - a[1].length)
+  const reasons = [...rows.values()].sort((a, b) => b.length - a.length)
+  const messageOf = (row: number) => error.texts![error.values[row]!]!
+  const filterOf = (failedRows: number[]) => {
+    const messages = [...new Set(failedRows.map(messageOf))]
+    if (messages.length === 1) return `error == ${JSON.stringify(messages[0])}`
+    // Indices are shorter than messages, but several sweeps share them.
+    if (isMultiSweep(model.sweep)) return `error in ${JSON.stringify(messages)}`
+    return `index in ${JSON.stringify(failedRows.map((row) => model.trialNumber(row)))}`
+  }
   return (
     <section class="failures" aria-label="Why trials failed">
       <h2>Why trials failed</h2>
       <ul>
-        {reasons.slice(0, maxReasons).map(([text, failedRows]) => (
-          <li key={text}>
-            <button
-              class="quiet"
-              title="Show only these"
-              onClick={() => urlParams.set('where', `error == ${JSON.stringify(text)}`)}
-            >
+        {reasons.slice(0, maxReasons).map((failedRows) => (
+          <li key={failedRows[0]}>
+            <button class="quiet" title="Show only these" onClick={() => urlParams.set('where', filterOf(failedRows))}>
               {formatCount(failedRows.length, 'trial')}
             </button>
-            <Link to={`/sweep/${encodeURIComponent(model.sweep)}/${model.trialNumber(failedRows[0]!)}`} title={text}>
-              {text}
+            <Link
+              to={`/sweep/${encodeURIComponent(model.sweep)}/${model.trialNumber(failedRows[0]!)}`}
+              title={messageOf(failedRows[0]!)}
+            >
+              {messageOf(failedRows[0]!)}
             </Link>
           </li>
         ))}
