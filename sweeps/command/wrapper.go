@@ -32,7 +32,7 @@ type wrapperLine struct {
 var (
 	// readsAllArguments matches the shell syntax that reaches any argument.
 	readsAllArguments = lazyregexp.New(`\$\{?[@*]|\$\{!|\b(?:getopts|shift|BASH_ARGV)\b|\$argv\b|\bfor\s+\w+\s*(?:;|\sdo\b)`)
-	// countsArguments matches $#, which reaches no argument by itself, and computedArgument how eval reaches one by its number: \$$i.
+	// countsArguments matches $#, which alone reaches no argument, and computedArgument how eval reaches one by its number: \$$i.
 	countsArguments  = lazyregexp.New(`\$#|\$\{#[@*]?\}`)
 	computedArgument = lazyregexp.New(`\\\$\{?\$`)
 	parsesArguments  = lazyregexp.New(`\b(?:getopts?|shift|case)\b`)

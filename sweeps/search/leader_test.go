@@ -2,7 +2,7 @@ package search
 
 import "testing"
 
-func TestALaterLeaderGoesOnOnlyWhileItIsAhead(t *testing.T) {
+func TestALaterLeaderContinuesOnlyWhileItIsAhead(t *testing.T) {
 	complete := []Run{{Rung: 0, Ended: true, Value: 5}, {Rung: 1, Ended: true, Value: 4}, {Rung: 2, Ended: true, Value: 3}}
 	for name, c := range map[string]struct {
 		later     []Run

@@ -148,8 +148,8 @@ func (a ASHA) Next(runs []Run, hasNewPoints bool) (Decision, bool) {
 	return promotionDecision(ranked[0], top+1, 0, len(ranked), a.Eta), true
 }
 
-// Leader returns the highest rung on which a run is training, or has a result that should go on to the last rung. It also returns the best such
-// run, which is -1 until all runs of that rung have ended. Once a run is complete, another one goes on only while it is the best of its rung.
+// Leader returns the highest rung on which a run is training, or has a result that should continue to the last rung. It also returns the best such
+// run, which is -1 until all runs of that rung have ended. Once a run is complete, another one continues only while it is the best of its rung.
 // Without a leader, the rung is the last one if a run is complete, and otherwise -1.
 func Leader(runs []Run, rungCount int) (rung, run int) {
 	isPromoted := promotedRuns(runs)
