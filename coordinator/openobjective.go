@@ -91,6 +91,26 @@ func (o objectiveChooser) tieWarnings(sw *sweeps.Sweep, file *spec.Spec) sweeps.
 	}}
 }
 
+// trainingScoreWarnings warns if swath chose a curve that was probably measured on training data. A single value is more often an evaluation.
+func (o objectiveChooser) trainingScoreWarnings(st *sweeps.SweepStatus, file *spec.Spec) sweeps.Warnings {
+	name, line := file.Objective.Name, ""
+	if st.ReadFrom != nil {
+		line = st.ReadFrom.Line
+	}
+	if !sweeps.LooksLikeTrainingScore(name, line) {
+		return nil
+	}
+	choice, err := o.c.Files.ObjectiveChoice(st.Sweep, file)
+	if err != nil || choice.Objective != file.Objective || choice.Trial.Metrics[name].Count < 2 {
+		return nil
+	}
+	return sweeps.Warnings{{
+		Kind: sweeps.WarnTrainingScore, Trial: sweeps.WholeSweep,
+		Problem: fmt.Sprintf("swath chose %s, which looks like a training score, so the winner may only fit its training data best", name),
+		Fix:     "name a validation score under `metric` in the sweep file; if the script prints none, turn on its evaluation",
+	}}
+}
+
 // soleWinner returns the best configuration of some trials; nil unless there is exactly one.
 func (o objectiveChooser) soleWinner(file *spec.Spec, trials []*sweeps.Trial) *analysis.Winner {
 	winners := analysis.Rank(file, o.c.toResultRows(file, trials)).SelectWinners("")

@@ -215,3 +215,39 @@ func TestModelsThatAreKeptForAGuessedObjective(t *testing.T) {
 		})
 	}
 }
+
+func TestOnlyAChosenTrainingCurveGetsAWarning(t *testing.T) {
+	named := strings.Replace(openGrid, "metric:", "metric: {name: loss}", 1)
+	for _, c := range []struct {
+		source string
+		losses []float64
+		warns  bool
+	}{
+		{openGrid, []float64{0.5, 0.4}, true},
+		{openGrid, []float64{0.5}, false},
+		{named, []float64{0.5, 0.4}, false},
+	} {
+		bubble(t, func(w *world) {
+			m := w.submitOpen(c.source)
+			m.run(at("s", 0, 1), sweeps.ClassOK, c.losses...)
+			m.run(at("s", 1, 1), sweeps.ClassOK, c.losses...)
+			if list := w.sweep("s").AllWarnings; list.Has(sweeps.WarnTrainingScore) != c.warns {
+				t.Errorf("%s\nwith the losses %v has the warnings %v", c.source, c.losses, list)
+			}
+		})
+	}
+}
+
+func TestAStoredSweepKeepsTheTieAmongWhichItsReleaseChose(t *testing.T) {
+	bubble(t, func(w *world) {
+		m := w.submitOpen(openGrid)
+		m.trainWithScores(0, map[string]float64{"acc": 0.9, "f1": 0.1, "val_mAP": 0.5})
+		m.trainWithScores(1, map[string]float64{"acc": 0.1, "f1": 0.9, "val_mAP": 0.5})
+		w.wantObjective(sweeps.SweepFinished, "val_mAP")
+		w.editObjective(openGrid, "acc")
+		w.restartWithRecord("s", func(sw *sweeps.Sweep) { sw.Recovery = sweeps.Recovery{} })
+		if list := w.sweep("s").AllWarnings; !list.Has(sweeps.WarnTiedObjectives) {
+			t.Errorf("the warnings are %v", list)
+		}
+	})
+}

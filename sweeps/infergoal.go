@@ -18,19 +18,46 @@ var goalWords = map[Goal]string{
 }
 
 var (
-	camelCaseBoundary = lazyregexp.New(`([a-z])([A-Z])`) // where the next word of a name such as valAccuracy begins
+	camelCaseBoundary = lazyregexp.New(`([a-z])([A-Z])`)            // where the next word of a name such as valAccuracy begins
+	acronymEnd        = lazyregexp.New(`([A-Z]{2}|\d)([A-Z][a-z])`) // the same in BCELoss and F1Score
 	wordSeparator     = lazyregexp.New(`[^\pL\pN]+`)
 )
 
-// metricNameWords returns the words of a metric's name in small letters.
-func metricNameWords(metric string) []string {
-	return wordSeparator().Split(strings.ToLower(camelCaseBoundary().ReplaceAllString(metric, "${1}_$2")), -1)
+// splitCamelCase returns the parts of a name in small letters.
+func splitCamelCase(name string) []string {
+	return wordSeparator().Split(strings.ToLower(camelCaseBoundary().ReplaceAllString(name, "${1}_$2")), -1)
+}
+
+// metricNameWords returns the words of a metric's name in small letters. One of goalWords stays whole in any case, as in valMIoU.
+func metricNameWords(metric string) (words []string) {
+	for _, field := range wordSeparator().Split(metric, -1) {
+		parts := splitCamelCase(acronymEnd().ReplaceAllString(field, "${1}_$2"))
+		for i := len(parts) - 1; i > 0; i-- {
+			if joined := parts[i-1] + parts[i]; goalOfWords(joined) != "" {
+				parts = slices.Replace(parts, i-1, i+1, joined)
+			}
+		}
+		words = append(words, parts...)
+	}
+	return words
 }
 
 // InferGoal infers the goal from a metric's name, or returns an empty goal. The last recognized word decides, so accuracy_loss is
-// a loss.
-func InferGoal(metric string) (goal Goal) {
-	for _, word := range metricNameWords(metric) {
+// a loss. A word in mixed case counts only if there is no other, so loss_IoU is one too.
+func InferGoal(metric string) Goal {
+	return cmp.Or(goalOfWords(splitCamelCase(metric)...), goalOfWords(metricNameWords(metric)...))
+}
+
+// HasGoalInMixedCase reports whether only a word such as mAP tells the goal of a metric. Older releases knew no goal for it.
+//
+// Compatibility: needed for releases up to 583e855c.
+func HasGoalInMixedCase(metric string) bool {
+	return InferGoal(metric) != goalOfWords(splitCamelCase(metric)...)
+}
+
+// goalOfWords returns the goal of the last word that has one.
+func goalOfWords(words ...string) (goal Goal) {
+	for _, word := range words {
 		for _, word := range []string{strings.TrimRight(word, "0123456789"), word} { // acc1, but also f1
 			for _, g := range []Goal{Minimize, Maximize} {
 				if word != "" && strings.Contains(goalWords[g], " "+word+" ") {
@@ -48,6 +75,21 @@ var splitPriority = map[datasplit.Split]int{datasplit.Validation: 8, datasplit.T
 // IsValidationMetric reports whether a metric's name says that it was measured on validation data.
 func IsValidationMetric(metric string) bool {
 	return slices.ContainsFunc(metricNameWords(metric), func(word string) bool { return datasplit.Of(word) == datasplit.Validation })
+}
+
+// LooksLikeTrainingScore reports whether a metric was probably measured on training data. line is a printed line with its value.
+// Most metrics without a label are not, so only a loss and an accuracy beside a loss count.
+func LooksLikeTrainingScore(metric, line string) bool {
+	words := metricNameWords(metric)
+	isLabeled := func(split datasplit.Split) bool {
+		return slices.ContainsFunc(words, func(word string) bool { return datasplit.Of(word) == split })
+	}
+	if isLabeled(datasplit.Validation) || isLabeled(datasplit.Test) {
+		return false
+	}
+	isAccuracy := slices.ContainsFunc(words, func(word string) bool { return strings.HasPrefix(word, "acc") })
+	isBesideLoss := slices.Contains(metricNameWords(line), "loss")
+	return isLabeled(datasplit.Train) || slices.Contains(words, "loss") || (isAccuracy && isBesideLoss)
 }
 
 // MetricFamily returns the first word of a metric's name that does not say on which data it was measured. Metrics with the same word belong together:

@@ -11,6 +11,9 @@ func TestNamesOfMetricsTellTheirGoal(t *testing.T) {
 	for name, want := range map[string]sweeps.Goal{
 		"val_accuracy": sweeps.Maximize, "valAcc": sweeps.Maximize, "acc@5": sweeps.Maximize, "top1": sweeps.Maximize, "acc1": sweeps.Maximize, "val/F1": sweeps.Maximize,
 		"loss": sweeps.Minimize, "accuracy_loss": sweeps.Minimize, "test.rmse": sweeps.Minimize,
+		"mAP": sweeps.Maximize, "val_mIoU": sweeps.Maximize, "valMIoU": sweeps.Maximize, "meanIoU": sweeps.Maximize, "nDCG@10": sweeps.Maximize,
+		"metrics/mAP50-95(B)": sweeps.Maximize, "BinaryF1Score": sweeps.Maximize, "AUCScore": sweeps.Maximize,
+		"loss_IoU": sweeps.Minimize, "BCELoss": sweeps.Minimize, "Top1Error": sweeps.Minimize, "GIoU": "", "m_ap": "", "heatmap": "",
 		"score": "", "accumulated": "", "epoch": "", "": "",
 	} {
 		if got := sweeps.InferGoal(name); got != want {
@@ -71,6 +74,32 @@ func TestTheLikelyObjective(t *testing.T) {
 	} {
 		if got := sweeps.LikelyObjective(strings.Fields(names)); got.Name != want || want != "" && got.Goal != sweeps.InferGoal(want) {
 			t.Errorf("%s: %+v, want %s", names, got, want)
+		}
+	}
+}
+
+func TestTheCaseOfANameDoesNotChangeItsRank(t *testing.T) {
+	if got := strings.Join(sweeps.LikelyObjectives([]string{"loss", "val_recall", "val_mAP"}), " "); got != "val_mAP val_recall" {
+		t.Errorf("the likely objectives are %q", got)
+	}
+}
+
+func TestLooksLikeTrainingScore(t *testing.T) {
+	for _, c := range []struct {
+		metric, line string
+		want         bool
+	}{
+		{"loss", "", true},
+		{"train_f1", "", true},
+		{"acc", "loss: 0.3 - acc: 0.9", true},
+		{"accuracy", "epoch 1 accuracy: 0.9", false},
+		{"eval_loss", "", false},
+		{"test_acc", "loss 0.3 test_acc 0.9", false},
+		{"reward", "loss 0.3 reward 9", false},
+		{"constraint_error", "", false},
+	} {
+		if got := sweeps.LooksLikeTrainingScore(c.metric, c.line); got != c.want {
+			t.Errorf("%s in %q: %v, want %v", c.metric, c.line, got, c.want)
 		}
 	}
 }

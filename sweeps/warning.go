@@ -190,8 +190,10 @@ func (l Warnings) ShownWithResults() Warnings {
 	return l.Where(func(k WarningKind) bool { return k.Level() == LevelResults || k.IsNoteOnResults() })
 }
 
-// IsNoteOnResults reports whether a kind is a note that accompanies the results. Only the user knows whether a changed file affects them.
-func (k WarningKind) IsNoteOnResults() bool { return k == WarnFilesChanged || k == WarnReplacedFiles }
+// IsNoteOnResults reports whether a kind is a note that accompanies the results. Only the user knows whether its cause affects them.
+func (k WarningKind) IsNoteOnResults() bool {
+	return k == WarnFilesChanged || k == WarnReplacedFiles || k == WarnAssumedGoal
+}
 
 // Label returns the word that introduces the warning in a message.
 func (w Warning) Label() string {

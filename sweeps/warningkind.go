@@ -85,6 +85,8 @@ const (
 	WarnNoChannel   WarningKind = "no-channel"
 
 	WarnTiedObjectives WarningKind = "tied-objectives"
+	WarnTrainingScore  WarningKind = "training-score"
+	WarnAssumedGoal    WarningKind = "assumed-goal"
 
 	WarnFinalValue WarningKind = "final-value"
 	WarnOtherCurve WarningKind = "other-curve"
@@ -229,6 +231,8 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnNoChannel:   {LevelWarning, 0, "the coordinator does not have a notification channel", false, false},
 
 	WarnTiedObjectives: {LevelResults, 0, "swath chose the objective among equally likely metrics, and another one prefers another winner", false, false},
+	WarnTrainingScore:  {LevelResults, 0, "swath chose an objective that looks like a score on the training data", false, false},
+	WarnAssumedGoal:    {LevelNote, 0, "the objective is minimized only because the sweep file gives no goal; shown with the results", false, false},
 
 	WarnFinalValue:   {LevelNote, 0, "an unlabeled value after the training would choose another winner", false, false},
 	WarnOtherCurve:   {LevelResults, 0, "trials are ranked by a recorded curve, but other printed numbers could be the objective", false, false},

@@ -1,6 +1,7 @@
 package files
 
 import (
+	"maps"
 	"slices"
 
 	"swath/results/analysis"
@@ -8,20 +9,32 @@ import (
 	"swath/sweeps/spec"
 )
 
-// LikelyFiles returns a sweep's file once for each of the equally likely metrics among which swath chose, with that metric as the objective.
-// The choice comes first. It returns nil if there was no such tie, or if the user has since named none of those metrics.
-func (fs *Files) LikelyFiles(sw *sweeps.Sweep, file *spec.Spec) (list []*spec.Spec, err error) {
+// ObjectiveChoice repeats swath's choice of a sweep's objective. It is zero if the sweep began with a named one.
+func (fs *Files) ObjectiveChoice(sw *sweeps.Sweep, file *spec.Spec) (sweeps.ObjectiveChoice, error) {
 	if !spec.WasEditedFromOpenMetric(sw) {
-		return nil, nil
+		return sweeps.ObjectiveChoice{}, nil
 	}
+	// Compatibility: needed for releases up to 583e855c.
+	ignoredMixedCase := sw.Recovery.Since.IsZero() && !sweeps.HasGoalInMixedCase(file.Objective.Name)
 	// A trial with a lower index may have finished after the choice, and have printed other metrics.
 	trialsWithObjective := func(visit func(*sweeps.Trial) bool) error {
 		return fs.store.Trials(sw.ID, 0, func(t *sweeps.Trial) bool {
+			seen := *t
+			if ignoredMixedCase {
+				seen.Metrics = maps.Clone(t.Metrics)
+				maps.DeleteFunc(seen.Metrics, func(name string, _ sweeps.Summary) bool { return sweeps.HasGoalInMixedCase(name) })
+			}
 			_, hasObjective := t.Metrics[file.Objective.Name]
-			return !hasObjective || visit(t)
+			return !hasObjective || visit(&seen)
 		})
 	}
-	choice, err := sweeps.ChooseObjective(trialsWithObjective, false)
+	return sweeps.ChooseObjective(trialsWithObjective, false)
+}
+
+// LikelyFiles returns a sweep's file once for each of the equally likely metrics among which swath chose, with that metric as the objective.
+// The choice comes first. It returns nil if there was no such tie, or if the user has since named none of those metrics.
+func (fs *Files) LikelyFiles(sw *sweeps.Sweep, file *spec.Spec) (list []*spec.Spec, err error) {
+	choice, err := fs.ObjectiveChoice(sw, file)
 	if len(choice.Likely) < 2 || !slices.Contains(choice.Likely, file.Objective.Name) {
 		return nil, err
 	}

@@ -202,6 +202,11 @@ func (s *Server) handleSubmit(w http.ResponseWriter, r *http.Request, c *coordin
 		}
 		return err
 	}
+	if file, err := spec.Parse(st.Source, st.File); err == nil {
+		for _, note := range file.SubmissionNotes() {
+			found.Notes = append(found.Notes, note.String())
+		}
+	}
 	return writeJSON(w, struct {
 		sweepSummary
 		findings

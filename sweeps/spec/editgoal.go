@@ -18,10 +18,7 @@ func WithGoalOf(source []byte, before *Spec) []byte {
 		return source
 	}
 	metric := topLevelValues(source)["metric"]
-	if metric == nil || metric.Kind == yaml.SequenceNode {
-		return source
-	}
-	if goal := mappingValue(metric, "goal"); goal != nil && !isNull(goal) {
+	if metric == nil || metric.Kind == yaml.SequenceNode || hasGoal(metric) {
 		return source
 	}
 	return WithObjective(source, before.Objective)

@@ -84,12 +84,10 @@ func WithInferredGoal(source []byte) []byte {
 		return source
 	}
 	name := metric
-	goal := mappingValue(metric, "goal")
 	if metric.Kind == yaml.MappingNode {
 		name = mappingValue(metric, "name")
 	}
-	hasGoal := goal != nil && !isNull(goal)
-	if name == nil || name.Kind != yaml.ScalarNode || hasGoal || sweeps.InferGoal(name.Value) != sweeps.Maximize {
+	if name == nil || name.Kind != yaml.ScalarNode || hasGoal(metric) || sweeps.InferGoal(name.Value) != sweeps.Maximize {
 		return source
 	}
 	return WithObjective(source, sweeps.Objective{Name: name.Value, Goal: sweeps.Maximize})

@@ -87,7 +87,7 @@ notify: [c]
 	check := func(output, text string, level sweeps.Level, ownAmbiguity bool) {
 		t.Helper()
 		for _, kind := range sweeps.WarningKinds() {
-			want := (kind.Level() >= level || kind == sweeps.WarnFilesChanged || kind == sweeps.WarnReplacedFiles) && !(ownAmbiguity && kind == sweeps.WarnAmbiguous)
+			want := (kind.Level() >= level || kind == sweeps.WarnFilesChanged || kind == sweeps.WarnReplacedFiles || kind == sweeps.WarnAssumedGoal) && !(ownAmbiguity && kind == sweeps.WarnAmbiguous)
 			if output == "the notification" && kind == sweeps.WarnSilent { // it has one of its own, unless the trial ends first
 				continue
 			}
