@@ -80,16 +80,18 @@ func IsValidationMetric(metric string) bool {
 // LooksLikeTrainingScore reports whether a metric was probably measured on training data. line is a printed line with its value.
 // Most metrics without a label are not, so only a loss and an accuracy beside a loss count.
 func LooksLikeTrainingScore(metric, line string) bool {
-	words := metricNameWords(metric)
-	isLabeled := func(split datasplit.Split) bool {
-		return slices.ContainsFunc(words, func(word string) bool { return datasplit.Of(word) == split })
+	words, lineWords := metricNameWords(metric), metricNameWords(line)
+	isTrain := func(word string) bool { return datasplit.Of(word) == datasplit.Train }
+	isHeldOut := func(word string) bool {
+		return (datasplit.Of(word) != datasplit.None && !isTrain(word)) || word == "holdout" || word == "cv"
 	}
-	if isLabeled(datasplit.Validation) || isLabeled(datasplit.Test) {
+	isOnHeldOutLine := slices.ContainsFunc(lineWords, isHeldOut) && !slices.ContainsFunc(lineWords, isTrain)
+	if slices.ContainsFunc(words, isHeldOut) || isOnHeldOutLine {
 		return false
 	}
 	isAccuracy := slices.ContainsFunc(words, func(word string) bool { return strings.HasPrefix(word, "acc") })
-	isBesideLoss := slices.Contains(metricNameWords(line), "loss")
-	return isLabeled(datasplit.Train) || slices.Contains(words, "loss") || (isAccuracy && isBesideLoss)
+	isBesideLoss := slices.Contains(lineWords, "loss")
+	return slices.ContainsFunc(words, isTrain) || slices.Contains(words, "loss") || (isAccuracy && isBesideLoss)
 }
 
 // MetricFamily returns the first word of a metric's name that does not say on which data it was measured. Metrics with the same word belong together:

@@ -97,6 +97,9 @@ func TestLooksLikeTrainingScore(t *testing.T) {
 		{"test_acc", "loss 0.3 test_acc 0.9", false},
 		{"reward", "loss 0.3 reward 9", false},
 		{"constraint_error", "", false},
+		{"acc", "Validation: loss 0.89 acc 0.11", false},
+		{"loss", "Epoch 1: Validation - loss: 0.5", false},
+		{"holdout_loss", "holdout_loss=0.5", false},
 	} {
 		if got := sweeps.LooksLikeTrainingScore(c.metric, c.line); got != c.want {
 			t.Errorf("%s in %q: %v, want %v", c.metric, c.line, got, c.want)

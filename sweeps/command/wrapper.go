@@ -62,7 +62,7 @@ func ReadListedWrapper(files []Source) *Program {
 func (p *Program) readWrapper(files []Source) {
 	w := &closedWrapper{name: files[0].Name}
 	syntax := string(files[0].Text)
-	hasUnreadScript := false
+	hasUnreadScript, sourcesUnreadScript := false, false
 	var target *Program
 	commands, isComplete := wrapperCommands(files[0])
 	p.hasUnreadWrapperLine = !isComplete
@@ -72,6 +72,7 @@ func (p *Program) readWrapper(files []Source) {
 		inner := withFileFirst(files[1:], script)
 		switch {
 		case inner == nil:
+			sourcesUnreadScript = sourcesUnreadScript || isSourced
 			hasUnreadScript = hasUnreadScript || isSourced || script.IsModule || IsSourceFile(script.Name, nil) || slices.ContainsFunc(words, isPythonLauncher)
 		case isSourced: // it has the wrapper's arguments
 			syntax += "\n" + string(inner[0].Text)
@@ -87,7 +88,8 @@ func (p *Program) readWrapper(files []Source) {
 	}
 	syntax = awkProgram().ReplaceAllString(unrelatedSyntax().ReplaceAllString(syntax, "$1"), "")
 	counts := countsArguments().MatchString(syntax)
-	readsAll := readsAllArguments().MatchString(syntax) || (counts && computedArgument().MatchString(syntax))
+	mayReadCounted := computedArgument().MatchString(syntax) || sourcesUnreadScript // such as a shared parser of options
+	readsAll := readsAllArguments().MatchString(syntax) || (counts && mayReadCounted)
 	if readsAll || slices.ContainsFunc(files, func(f Source) bool { return MayAskForParameters(string(f.Text)) }) {
 		return
 	}

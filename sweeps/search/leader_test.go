@@ -1,21 +1,24 @@
 package search
 
-import "testing"
+import (
+	"math"
+	"testing"
+)
 
-func TestALaterLeaderContinuesOnlyWhileItIsAhead(t *testing.T) {
-	complete := []Run{{Rung: 0, Ended: true, Value: 5}, {Rung: 1, Ended: true, Value: 4}, {Rung: 2, Ended: true, Value: 3}}
+func TestLeaderIsTheBestRunThatTheNextRungLacks(t *testing.T) {
+	first, promoted, failed := Run{Ended: true, Value: 5}, Run{Rung: 1, Ended: true, Value: 4}, Run{Rung: 1, Ended: true, Value: math.NaN()}
 	for name, c := range map[string]struct {
-		later     []Run
-		rung, run int
+		runs      []Run
+		want      int
+		isDecided bool
 	}{
-		"no other run":    {nil, 2, -1},
-		"a worse one":     {[]Run{{First: 3, Ended: true, Value: 6}}, 2, -1},
-		"a better one":    {[]Run{{First: 3, Ended: true, Value: 4}}, 0, 3},
-		"it is training":  {[]Run{{First: 3, Ended: true, Value: 4}, {Rung: 1, First: 3}}, 1, -1},
-		"it falls behind": {[]Run{{First: 3, Ended: true, Value: 4}, {Rung: 1, First: 3, Ended: true, Value: 4.5}}, 2, -1},
+		"the best one is promoted": {[]Run{first, promoted, {First: 2, Ended: true, Value: 6}}, -1, true},
+		"a later one is better":    {[]Run{first, promoted, {First: 2, Ended: true, Value: 4}}, 2, true},
+		"one is still training":    {[]Run{first, promoted, {First: 2}}, -1, false},
+		"the promotion has failed": {[]Run{first, failed, {First: 2, Ended: true, Value: 6}}, 2, true},
 	} {
-		if rung, run := Leader(append(complete[:3:3], c.later...), 3); rung != c.rung || run != c.run {
-			t.Errorf("%s: the leader is run %d on rung %d, want run %d on rung %d", name, run, rung, c.run, c.rung)
+		if got, isDecided := Leader(c.runs, 3, 0); got != c.want || isDecided != c.isDecided {
+			t.Errorf("%s: the leader is run %d (decided: %t), want run %d (%t)", name, got, isDecided, c.want, c.isDecided)
 		}
 	}
 }

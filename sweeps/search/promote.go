@@ -148,25 +148,20 @@ func (a ASHA) Next(runs []Run, hasNewPoints bool) (Decision, bool) {
 	return promotionDecision(ranked[0], top+1, 0, len(ranked), a.Eta), true
 }
 
-// Leader returns the highest rung on which a run is training, or has a result that should continue to the last rung. It also returns the best such
-// run, which is -1 until all runs of that rung have ended. Once a run is complete, another one continues only while it is the best of its rung.
-// Without a leader, the rung is the last one if a run is complete, and otherwise -1.
-func Leader(runs []Run, rungCount int) (rung, run int) {
+// Leader returns the run of a rung that the next rung still lacks: the best one, or the next best if all promoted ones have failed. It returns -1 if
+// there is none. It is not decided until all runs of the rung have ended.
+func Leader(runs []Run, rungCount, rung int) (run int, isDecided bool) {
+	if slices.ContainsFunc(runs, func(r Run) bool { return r.Rung == rung && !r.Ended }) {
+		return -1, false
+	}
 	isPromoted := promotedRuns(runs)
-	completeRung := -1
-	for rung, r := range slices.Backward(groupByRung(runs, rungCount, func(i int) int { return runs[i].Rung })) {
-		rank := slices.IndexFunc(r.endedRuns, func(i int) bool { return !isPromoted[i] && !runs[i].hasFailed() })
-		switch {
-		case r.startedCount > len(r.endedRuns):
-			return rung, -1
-		case rank < 0:
-		case rung == rungCount-1:
-			completeRung = rung
-		case rank == 0 || completeRung < 0:
-			return rung, r.endedRuns[rank]
+	hasSuccessor := slices.ContainsFunc(runs, func(r Run) bool { return r.Rung > rung && (!r.Ended || !r.hasFailed()) })
+	for rank, i := range groupByRung(runs, rungCount, func(i int) int { return runs[i].Rung })[rung].endedRuns {
+		if !isPromoted[i] && !runs[i].hasFailed() && (rank == 0 || !hasSuccessor) {
+			return i, true
 		}
 	}
-	return completeRung, -1
+	return -1, true
 }
 
 // promotionDecision returns the decision that promotes a run.

@@ -21,11 +21,14 @@ func (p *Plan) FullLengthRunCap() int64 {
 	return least
 }
 
-// needsRestForLeaders reports whether all trials from an index on are needed to promote the leader of each problem to the full length.
-func (p *Plan) needsRestForLeaders(index int64, trials []*sweeps.Trial) bool {
+const noRung = -1
+
+// rungOfDueLeaders returns the rung whose leader must be promoted now to reach the full length within run_cap, or noRung. The last trials go through
+// the rungs in turn, so that a late configuration can still overtake one that was promoted earlier. Each problem has one trial for each rung.
+func (p *Plan) rungOfDueLeaders(index int64, trials []*sweeps.Trial) int {
 	s, least := p.spec, p.FullLengthRunCap()
 	if s.legacyPromotions || least == 0 || s.RunCap < least {
-		return false
+		return noRung
 	}
 	problems := [][]*sweeps.Trial{trials}
 	if p.roleGrid != nil {
@@ -34,11 +37,17 @@ func (p *Plan) needsRestForLeaders(index int64, trials []*sweeps.Trial) bool {
 			problems = append(problems, trialsWithValues(trials, s.Space.nthCombination(p.roleGrid.separateParams, n)))
 		}
 	}
-	needed, rungCount := 0, len(s.Budget.Rungs)
+	rungCount := len(s.Budget.Rungs)
+	promotionsLeft := (s.RunCap - index + int64(len(problems)) - 1) / int64(len(problems))
+	if promotionsLeft <= 0 || promotionsLeft >= int64(rungCount) {
+		return noRung
+	}
+	rung := rungCount - 1 - int(promotionsLeft)
 	for _, own := range problems {
 		runs, _, _ := p.runsOf(own)
-		rung, _ := search.Leader(runs, rungCount)
-		needed += rungCount - 1 - rung
+		if leader, isDecided := search.Leader(runs, rungCount, rung); leader >= 0 || !isDecided {
+			return rung
+		}
 	}
-	return needed > 0 && s.RunCap-index <= int64(needed)
+	return noRung
 }

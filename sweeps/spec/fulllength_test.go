@@ -1,8 +1,10 @@
 package spec
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -75,8 +77,16 @@ func TestASHATrainsItsLeaderToTheFullLength(t *testing.T) {
 		t.Errorf("a search of an earlier release has changed: %v", got)
 	}
 
-	// If all longer trials fail, the search still uses its cap.
+	// With many slots, the first promotions are of poor configurations. The best one so far still reaches the full length.
 	sw.Recovery = isNew
+	trials := runOnSlots(t, sw, 16, func(*sweeps.Trial) {})
+	loss := func(trial *sweeps.Trial) float64 { return trial.Metrics["loss"].Last }
+	best := slices.MinFunc(trials[:26], func(a, b *sweeps.Trial) int { return cmp.Compare(loss(a), loss(b)) })
+	if !slices.ContainsFunc(trials, func(trial *sweeps.Trial) bool { return asNumber(trial.Params["epochs"]) == 81 && loss(trial) <= loss(best) }) {
+		t.Errorf("the best configuration, %v, was not trained to the full length", best.Params)
+	}
+
+	// If all longer trials fail, the search still uses its cap.
 	runOnSlots(t, sw, 4, func(trial *sweeps.Trial) {
 		if asNumber(trial.Params["epochs"]) > 3 {
 			trial.State = sweeps.TrialFailed

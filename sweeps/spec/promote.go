@@ -15,8 +15,8 @@ import (
 // This file connects trials to the rules of package search that promote. search/promote.go defines rung, run and lineage.
 
 // proposeMultiFidelity computes the next trial of a search that promotes, from its trials so far. It fails with [ErrSearchExhausted] if
-// no trial is left. It fails with [sweeps.ErrNotYet] if the choice depends on a trial that has not ended. For onlyLeader, see needsRestForLeaders.
-func (p *Plan) proposeMultiFidelity(index int64, trials []*sweeps.Trial, earlier priorTrials, onlyLeader bool) (sweeps.PlannedTrial, error) {
+// no trial is left. It fails with [sweeps.ErrNotYet] if the choice depends on a trial that has not ended. For leaderRung, see rungOfDueLeaders.
+func (p *Plan) proposeMultiFidelity(index int64, trials []*sweeps.Trial, earlier priorTrials, leaderRung int) (sweeps.PlannedTrial, error) {
 	runs, trialOfRun, lineageCount := p.runsOf(trials)
 	hasUnfinished := slices.ContainsFunc(runs, func(r search.Run) bool { return !r.Ended })
 	var stalled error // a search without patience starts no new configurations, but still promotes
@@ -24,9 +24,10 @@ func (p *Plan) proposeMultiFidelity(index int64, trials []*sweeps.Trial, earlier
 		stalled = p.checkPatience(trials)
 	}
 	decision, ok := p.spec.promoter().Next(runs, stalled == nil)
-	if rung, leader := search.Leader(runs, len(p.spec.Budget.Rungs)); onlyLeader && rung >= 0 {
+	if leaderRung != noRung {
+		leader, _ := search.Leader(runs, len(p.spec.Budget.Rungs), leaderRung)
 		ok = leader >= 0
-		decision = search.Decision{Rung: rung + 1, LineageRun: leader, SourceRun: leader, Reason: "it leads, and the rest of run_cap is needed to train it to the full length"}
+		decision = search.Decision{Rung: leaderRung + 1, LineageRun: leader, SourceRun: leader, Reason: "it leads, and the rest of run_cap is needed to train a leader to the full length"}
 	}
 	if ok && decision.SourceRun < 0 { // a new point
 		planned, err := p.startLineage(index, decision.Rung, lineageCount, trials, earlier)

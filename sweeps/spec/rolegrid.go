@@ -204,7 +204,7 @@ func (s *Spec) overrideParams(from sweeps.Params, values map[string]any) (sweeps
 
 // proposeWithRoles is Propose for a plan with stated roles. A new configuration goes to the problem that has had the fewest trials,
 // and whose search has something to propose.
-func (p *Plan) proposeWithRoles(index int64, trials []*sweeps.Trial, earlier priorTrials, onlyLeader bool) (sweeps.PlannedTrial, error) {
+func (p *Plan) proposeWithRoles(index int64, trials []*sweeps.Trial, earlier priorTrials, leaderRung int) (sweeps.PlannedTrial, error) {
 	block := index / p.repeat
 	if i := slices.IndexFunc(trials, func(t *sweeps.Trial) bool { return t.Index/p.repeat == block }); i >= 0 {
 		return p.withSeedAndFold(index, sweeps.PlannedTrial{Params: trials[i].Params, Why: "the same configuration with another seed or fold"})
@@ -230,7 +230,7 @@ func (p *Plan) proposeWithRoles(index int64, trials []*sweeps.Trial, earlier pri
 		if p.spec.Budget == nil {
 			own = p.renumberTrials(next.trials, search.repeat)
 		}
-		switch planned, err := search.proposeFromOwnTrials(own, next.trials, earlier.withValues(values), onlyLeader); {
+		switch planned, err := search.proposeFromOwnTrials(own, next.trials, earlier.withValues(values), leaderRung); {
 		case err == nil:
 			return p.withSeedAndFold(index, planned)
 		case errors.Is(err, sweeps.ErrNotYet):
