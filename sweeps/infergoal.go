@@ -85,7 +85,8 @@ func LooksLikeTrainingScore(metric, line string) bool {
 	isHeldOut := func(word string) bool {
 		return (datasplit.Of(word) != datasplit.None && !isTrain(word)) || word == "holdout" || word == "cv"
 	}
-	isOnHeldOutLine := slices.ContainsFunc(lineWords, isHeldOut) && !slices.ContainsFunc(lineWords, isTrain)
+	heading := lineWords[:max(0, slices.Index(lineWords, words[0]))] // a later label belongs to another value
+	isOnHeldOutLine := slices.ContainsFunc(heading, isHeldOut) && !slices.ContainsFunc(heading, isTrain)
 	if slices.ContainsFunc(words, isHeldOut) || isOnHeldOutLine {
 		return false
 	}

@@ -99,6 +99,7 @@ func TestLooksLikeTrainingScore(t *testing.T) {
 		{"constraint_error", "", false},
 		{"acc", "Validation: loss 0.89 acc 0.11", false},
 		{"loss", "Epoch 1: Validation - loss: 0.5", false},
+		{"loss", "epoch 1 loss 0.8 val_metric 0.1", true},
 		{"holdout_loss", "holdout_loss=0.5", false},
 	} {
 		if got := sweeps.LooksLikeTrainingScore(c.metric, c.line); got != c.want {

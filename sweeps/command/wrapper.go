@@ -35,6 +35,8 @@ var (
 	// countsArguments matches $#, which alone reaches no argument, and computedArgument how eval reaches one by its number: \$$i.
 	countsArguments  = lazyregexp.New(`\$#|\$\{#[@*]?\}`)
 	computedArgument = lazyregexp.New(`\\\$\{?\$`)
+	// environmentFile matches the files that a wrapper sources only for their variables.
+	environmentFile  = lazyregexp.New(`(activate|conda\.sh|rc|profile|env(\.sh)?)\W*$`)
 	parsesArguments  = lazyregexp.New(`\b(?:getopts?|shift|case)\b`)
 	numberedArgument = lazyregexp.New(`\$\{([1-9]\d*)|\$([1-9])`)
 	// laterArguments matches "$@" and ${@:3}. Its group is the first position.
@@ -72,7 +74,7 @@ func (p *Program) readWrapper(files []Source) {
 		inner := withFileFirst(files[1:], script)
 		switch {
 		case inner == nil:
-			sourcesUnreadScript = sourcesUnreadScript || isSourced
+			sourcesUnreadScript = sourcesUnreadScript || (isSourced && !slices.ContainsFunc(words, environmentFile().MatchString))
 			hasUnreadScript = hasUnreadScript || isSourced || script.IsModule || IsSourceFile(script.Name, nil) || slices.ContainsFunc(words, isPythonLauncher)
 		case isSourced: // it has the wrapper's arguments
 			syntax += "\n" + string(inner[0].Text)

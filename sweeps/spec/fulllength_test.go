@@ -82,7 +82,9 @@ func TestASHATrainsItsLeaderToTheFullLength(t *testing.T) {
 	trials := runOnSlots(t, sw, 16, func(*sweeps.Trial) {})
 	loss := func(trial *sweeps.Trial) float64 { return trial.Metrics["loss"].Last }
 	best := slices.MinFunc(trials[:26], func(a, b *sweeps.Trial) int { return cmp.Compare(loss(a), loss(b)) })
-	if !slices.ContainsFunc(trials, func(trial *sweeps.Trial) bool { return asNumber(trial.Params["epochs"]) == 81 && loss(trial) <= loss(best) }) {
+	if !slices.ContainsFunc(trials, func(trial *sweeps.Trial) bool {
+		return asNumber(trial.Params["epochs"]) == 81 && loss(trial) <= loss(best)
+	}) {
 		t.Errorf("the best configuration, %v, was not trained to the full length", best.Params)
 	}
 
