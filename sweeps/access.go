@@ -27,11 +27,12 @@ type Role string
 
 // The roles. Whoever can read the coordinator's home has RoleOwner.
 const (
-	RoleWorker Role = "worker" // runs trials
-	RoleViewer Role = "viewer" // reads sweeps, results and logs
-	RoleUser   Role = "user"   // does what a viewer does, submits sweeps, and changes them
-	RoleAdmin  Role = "admin"  // does what a user does, and decides about workers and members
-	RoleOwner  Role = "owner"  // does everything
+	RoleWorker     Role = "worker"     // runs trials
+	RoleViewer     Role = "viewer"     // reads sweeps, results and logs
+	RoleResearcher Role = "researcher" // does what a viewer does, submits sweeps, and changes its own
+	RoleUser       Role = "user"       // does what a researcher does, and changes every sweep
+	RoleAdmin      Role = "admin"      // does what a user does, and decides about workers and members
+	RoleOwner      Role = "owner"      // does everything
 )
 
 // JoinRoles are the roles that a token can give.
