@@ -101,7 +101,10 @@ func (dc *dirCache) ensure(at *attempt, name string, ready func(dir string) bool
 		}
 		if entry.inProgress.Load() {
 			waited = true
-			at.agent.slots.Yield(at.request)
+			at.agent.slots.Hold(at.request)
+			if time.Since(at.slotSince) >= at.agent.timeouts.lend { // the borrower keeps the slot for a whole trial, which a short copy is not worth
+				at.agent.slots.Yield(at.request)
+			}
 			onWait()
 		}
 	}

@@ -382,7 +382,7 @@ func newAgent(t testing.TB, c *coordinator, home string, change func(*Config)) *
 func (a *Agent) shorten() {
 	a.timeouts.startReportDelay, a.timeouts.poll = time.Millisecond, 5*time.Millisecond
 	a.timeouts.backoffMin, a.timeouts.backoffMax = time.Millisecond, 10*time.Millisecond
-	a.timeouts.trim = 10 * time.Millisecond
+	a.timeouts.trim, a.timeouts.lend = 10*time.Millisecond, 0
 }
 
 // run starts the agent; it is stopped at the end of the test at the latest.

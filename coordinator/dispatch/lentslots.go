@@ -7,7 +7,7 @@ import (
 	"swath/sweeps"
 )
 
-// A worker may have to copy the data of a trial first, which takes minutes. Meanwhile it lets queued trials have the trial's slot, unless
+// A worker may have to copy the data of a trial first, which may take minutes. After ten seconds it lets queued trials have the trial's slot, unless
 // the trial has a GPU. So the worker is given trials of other sweeps for these slots, even while several users compete.
 //
 // A GPU is not lent, because Start names the trial's GPUs: the trial would need other ones when its data is there. Instead only one trial

@@ -41,6 +41,7 @@ type Request struct {
 
 	state    state // guarded by Pool.mu
 	yielding bool  // the attempt waits for its program or data; guarded by Pool.mu
+	isHeld   bool  // see Hold
 	notified bool  // prepareSignal is closed; guarded by Pool.mu
 
 	prepareSignal chan struct{} // see PrepareSignal
@@ -96,6 +97,13 @@ func (p *Pool) Enqueue(r *Request) (waiting int) {
 	return waiting
 }
 
+// Hold notes that the request's attempt waits for its program or data, but keeps its turn. It can then be withdrawn, until Resume.
+func (p *Pool) Hold(r *Request) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	r.isHeld = true
+}
+
 // Yield lets other attempts use the request's slot while its attempt waits for its program or data. After Resume, a request that
 // had a slot gets another one before later requests of the same priority. A request with GPUs keeps its slot, because the
 // coordinator has reserved the GPUs for it, but it can be withdrawn. Only the attempt's own goroutine may call Yield and Resume,
@@ -122,10 +130,11 @@ func (p *Pool) Yield(r *Request) {
 	p.queue = slices.Insert(p.queue, i, r)
 }
 
-// Resume undoes Yield.
+// Resume undoes Hold and Yield.
 func (p *Pool) Resume(r *Request) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	r.isHeld = false
 	if r.yielding {
 		r.yielding = false
 		p.assignSlots()
@@ -139,11 +148,12 @@ func (p *Pool) Adopt(r *Request) {
 	p.occupySlot(r)
 }
 
-// Withdraw releases a request that is waiting or yielding, and reports whether it did.
+// Withdraw releases a request that is waiting, held or yielding, and reports whether it did.
 func (p *Pool) Withdraw(r *Request) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if r.state != stateQueued && !(r.state == stateRunning && r.yielding) {
+	isPreparing := r.state == stateRunning && (r.isHeld || r.yielding)
+	if r.state != stateQueued && !isPreparing {
 		return false
 	}
 	p.releaseLocked(r)

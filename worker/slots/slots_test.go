@@ -232,6 +232,22 @@ func TestEndsAreReportedTogether(t *testing.T) {
 	})
 }
 
+func TestHeldAttemptKeepsItsSlotButCanBeWithdrawn(t *testing.T) {
+	c := newFixture(t, 1)
+	c.add("a", 0, 0)
+	c.add("b", 0, 0)
+	c.Hold(c.made["a"])
+	c.expect("a")
+	c.Resume(c.made["a"])
+	if c.Withdraw(c.made["a"]) {
+		t.Error("a request was withdrawn that waits for nothing")
+	}
+	c.Hold(c.made["a"])
+	if !c.Withdraw(c.made["a"]) {
+		t.Error("a request that waits for its files was not withdrawn")
+	}
+}
+
 // While an attempt waits for its data, others use its slot. Then it is the next.
 func TestWaitingAttemptsYield(t *testing.T) {
 	c := newFixture(t, 1)
