@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"swath/cli/app"
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/sweepfile"
@@ -64,17 +66,15 @@ func (a *invocation) latestSweepOfWorkDir(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return a.findLatestSweep(ctx, "this directory", func(sw *sweeps.Sweep, user string) bool {
-		isOwn := user == "" || sw.By == "" || sw.By == user // others may have a directory of the same name on their machines
-		return isOwn && belongsToDirectory(sw, dir)
-	})
+	return a.findLatestSweep(ctx, "this directory", func(sw *sweeps.Sweep) bool { return belongsToDirectory(sw, dir) })
 }
 
-// sweepFilter selects sweeps. user is the caller's name at the coordinator of the last login, and is otherwise empty.
-type sweepFilter func(sw *sweeps.Sweep, user string) bool
+// sweepFilter selects sweeps.
+type sweepFilter func(sw *sweeps.Sweep) bool
 
-// findLatestSweep returns the name of the latest matching sweep, and prints it with its origin, which is a directory or a file. After a login,
-// the sweep may be at that coordinator. From then on, the command asks only the place that has the sweep.
+// findLatestSweep returns the name of the latest matching sweep, and prints it with its origin, which is a directory or a file. The caller's own
+// sweeps come first, because others may have the same path on their machines. After a login, the sweep may be at that coordinator. From then on,
+// the command asks only the place that has the sweep.
 func (a *invocation) findLatestSweep(ctx context.Context, origin string, matches sweepFilter) (string, error) {
 	route := a.Config.Route
 	overSSH := a.Config.SSHLoginAddress() != "" && a.Config.Coordinator == ""
@@ -90,7 +90,7 @@ func (a *invocation) findLatestSweep(ctx context.Context, origin string, matches
 	if err != nil {
 		return "", err
 	}
-	latest := latestMatchingSweep(all, matches, "")
+	latest, isOwn := latestMatchingSweep(all, matches, cl)
 
 	// The coordinator of the last login may have a later one.
 	login := a.Config.LoginAddress()
@@ -117,8 +117,13 @@ func (a *invocation) findLatestSweep(ctx context.Context, origin string, matches
 			if latest != nil && cl.Offline && slices.ContainsFunc(remoteSweeps, func(sw *sweeps.SweepStatus) bool { return sw.ID == latest.ID }) {
 				atLogin, place = true, ", at the coordinator "+login // it was restored there, so the home has an old copy
 			}
-			if sw := latestMatchingSweep(remoteSweeps, matches, remote.User()); sw != nil && (latest == nil || sw.Created.After(latest.Created)) {
-				latest = sw
+			sw, isOwnRemote := latestMatchingSweep(remoteSweeps, matches, remote)
+			prefersRemote := latest == nil || isOwnRemote
+			if latest != nil && sw != nil && isOwn == isOwnRemote {
+				prefersRemote = sw.Created.After(latest.Created)
+			}
+			if sw != nil && prefersRemote {
+				latest, isOwn = sw, isOwnRemote
 				atLogin = true
 				place = ", at the coordinator " + login
 			}
@@ -135,6 +140,15 @@ func (a *invocation) findLatestSweep(ctx context.Context, origin string, matches
 		case place != "":
 			a.ConnFlags = " --home " + shell.Quote(a.Config.Home)
 		}
+		newer := slices.IndexFunc(all, func(sw *sweeps.SweepStatus) bool {
+			return sw.Created.After(latest.Created) && sw.By != latest.By && matches(sw.Sweep)
+		})
+		switch {
+		case !isOwn:
+			a.Note("note: you have no sweep of %s; %s belongs to %s", origin, latest.Name, latest.By)
+		case newer >= 0:
+			a.Note("note: using your own sweep; %s has a newer one of the same path, %s", all[newer].By, all[newer].Name)
+		}
 		a.Note("%s, the latest sweep of %s%s:", latest.Name, origin, place)
 		return latest.Name, nil
 	}
@@ -148,14 +162,18 @@ func (a *invocation) findLatestSweep(ctx context.Context, origin string, matches
 	return "", fmt.Errorf("%w: no sweep was started from %s; the latest one is %s, from %s\nhint: `swath ls` lists the sweeps", sweeps.ErrNotFound, origin, all[0].Name, all[0].WorkDir)
 }
 
-// latestMatchingSweep returns the latest matching sweep; nil if there is none.
-func latestMatchingSweep(all []*sweeps.SweepStatus, matches sweepFilter, user string) *sweeps.SweepStatus {
+// latestMatchingSweep returns the latest matching sweep of the client's user, or else of anybody; nil if there is none.
+func latestMatchingSweep(all []*sweeps.SweepStatus, matches sweepFilter, cl *home.Client) (latest *sweeps.SweepStatus, isOwn bool) {
 	for _, sw := range all { // the latest first
-		if matches(sw.Sweep, user) {
-			return sw
+		if !matches(sw.Sweep) {
+			continue
 		}
+		if app.OtherOwnerSuffix(cl, sw) == "" {
+			return sw, true
+		}
+		latest = cmp.Or(latest, sw)
 	}
-	return nil
+	return latest, false
 }
 
 // belongsToDirectory reports whether a sweep belongs to a directory: its trials run there, or it was started there. The record of a sweep whose

@@ -129,6 +129,10 @@ func (p *page) commands() {
 		"- The path of a sweep file means its latest sweep, as in `sweep.yaml`, `sweep.yaml/3` and `sweep.yaml/best`. Only `rm` needs the name.\n" +
 		"- The sweep name is optional for read-only commands such as `results`, `status` and `plot`. They default to the latest sweep of the\n" +
 		"  current directory, on this machine or on the coordinator of the last `swath login`, and print its name.\n" +
+		"- A file or a directory selects your own latest sweep, and a note names another user's newer one. If you have none, it selects\n" +
+		"  another user's sweep, and a note names the owner.\n" +
+		"- If your sweep was renamed because another user had its name, that name still means the other user's sweep, and a note says so.\n" +
+		"  A change by that name is refused, even with `--yes`: use the sweep's ID.\n" +
 		"- `ls`, `pause`, `resume`, `cancel` and `rm` accept several names, and patterns such as `'vit-*'`.\n" +
 		"- Results go to standard output, and everything else to standard error. For JSON output, see [Scripts and coding agents](scripting.md).\n" +
 		"- If no coordinator is running, commands read and change the swath home directory directly. `rerun` and `resume` then run the\n" +

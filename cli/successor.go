@@ -1,29 +1,17 @@
 package cli
 
 import (
-	"context"
 	"path/filepath"
 	"slices"
-	"strings"
-	"sync"
 
-	"swath/cli/home"
 	"swath/cli/sweepfile"
 	"swath/sweeps"
 )
 
-// newerSweepNotifier returns a function that says, once, if the file of the sweep that a command names has started a newer one. The name in
-// the file still means the old sweep.
-func (a *invocation) newerSweepNotifier(subject string, args []string) func(context.Context, *home.Client) {
-	name, _, _ := strings.Cut(subject, "/")
-	var once sync.Once
-	return func(ctx context.Context, cl *home.Client) {
-		once.Do(func() {
-			all, _ := cl.Sweeps(home.WithoutRetry(ctx)) // the command's own request reports the error
-			if next := newerSweepOf(name, all); next != "" && !slices.Contains(args, next) {
-				a.Note("note: the file of %s has since started a newer sweep, %s", name, next)
-			}
-		})
+// noteNewerSweep says if the file of the sweep that a command names has started a newer one. The name in the file still means the old sweep.
+func (a *invocation) noteNewerSweep(name string, all []*sweeps.SweepStatus, args []string) {
+	if next := newerSweepOf(name, all); next != "" && !slices.Contains(args, next) {
+		a.Note("note: the file of %s has since started a newer sweep, %s", name, next)
 	}
 }
 

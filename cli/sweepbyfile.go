@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"swath/cli/app"
 	"swath/cli/sweepfile"
@@ -23,22 +22,15 @@ func acceptsSweepFile(cmd *cobra.Command) bool {
 }
 
 // resolveSweepFiles replaces the paths of sweep files with the names of their sweeps, in the arguments and flags that name sweeps or
-// trials. The placeholders in the command's help say which those are.
+// trials.
 func (a *invocation) resolveSweepFiles(cmd *cobra.Command, args []string) (err error) {
-	for i, arg := range args {
-		isTag := cmd.Name() == "tag" && !strings.Contains(arg, "/")
-		continuesList := strings.Contains(cmd.Use, "...") && !isTag
-		if acceptsSweepFile(cmd) && (i == 0 || continuesList) {
-			err = cmp.Or(err, a.replaceFilesWithSweepNames(cmd.Context(), args[i:i+1]))
-		}
+	if acceptsSweepFile(cmd) {
+		err = a.replaceFilesWithSweepNames(cmd.Context(), sweepArgs(cmd, args))
 	}
-	cmd.Flags().Visit(func(flag *pflag.Flag) {
-		placeholder, _ := pflag.UnquoteUsage(flag)
-		if strings.EqualFold(placeholder, "trial") || placeholder == "sweeps" {
-			names := app.SplitList(flag.Value.String())
-			err = cmp.Or(err, a.replaceFilesWithSweepNames(cmd.Context(), names), flag.Value.Set(strings.Join(names, ",")))
-		}
-	})
+	for _, flag := range sweepFlags(cmd) {
+		names := app.SplitList(flag.Value.String())
+		err = cmp.Or(err, a.replaceFilesWithSweepNames(cmd.Context(), names), flag.Value.Set(strings.Join(names, ",")))
+	}
 	return err
 }
 
@@ -49,7 +41,7 @@ func (a *invocation) replaceFilesWithSweepNames(ctx context.Context, names []str
 		if file == "" {
 			continue
 		}
-		last, err := a.findLatestSweep(ctx, file, func(sw *sweeps.Sweep, _ string) bool { return sw.Name == file || wasStartedFromFile(sw, file) })
+		last, err := a.findLatestSweep(ctx, file, func(sw *sweeps.Sweep) bool { return sw.Name == file || wasStartedFromFile(sw, file) })
 		if err != nil {
 			return err
 		}

@@ -33,8 +33,8 @@ type Route struct {
 	Subject string                           // the sweep or trial that the command names; may be empty
 	Notef   func(format string, args ...any) // tells the user which coordinator or home is meant; may be nil
 	Warnf   func(format string, args ...any) // like Notef, for warnings
-	// OnConnect is called with each client that Connect returns. It may be nil.
-	OnConnect func(context.Context, *Client)
+	// OnConnect is called with each client that Connect returns, and may refuse it. It may be nil.
+	OnConnect func(context.Context, *Client) error
 	// OnDeadCoordinator is called when a client over SSH logs in again, and finds that a coordinator with a [RestartScript] has died.
 	// It may be nil.
 	OnDeadCoordinator func(runScript func() error)
@@ -80,7 +80,10 @@ func (r Route) Connect(ctx context.Context, purpose Purpose, sweep ...string) (c
 	}
 	c.home = r.Home
 	if r.OnConnect != nil {
-		r.OnConnect(ctx, c)
+		if err := r.OnConnect(ctx, c); err != nil {
+			c.Close()
+			return nil, err
+		}
 	}
 	return c, nil
 }

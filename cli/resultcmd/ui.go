@@ -82,6 +82,11 @@ func (a *commands) openDashboard(ctx context.Context, path string, opt uiOptions
 		}
 	}
 	if home.InUse(a.Config.Home) {
+		if a.Config.Subject != "" { // connecting says if the name is that of another user's sweep
+			if cl, err := a.Config.SingleTarget(false).Connect(ctx, home.ToRead); err == nil {
+				cl.Close()
+			}
+		}
 		base := home.DashboardAddress(a.Config.Home)
 		if base == "" {
 			return fmt.Errorf("%w: the swath process that uses %s serves no dashboard\nhint: restart it without --http off", sweeps.ErrUnavailable, a.Config.Home)

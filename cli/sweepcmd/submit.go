@@ -10,19 +10,22 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"swath/cli/app"
 	"swath/cli/home"
 	"swath/cli/sweepfile"
 	"swath/internal/shell"
 	"swath/results/apijson"
 	"swath/sweeps"
+	"swath/sweeps/spec"
 )
 
 // submitOptions are the flags of `swath submit`.
 type submitOptions struct {
-	file    sweepfile.Options
-	reuse   sweepfile.ReuseOptions
-	hasName bool     // --name was given
-	flags   []string // those that were given, except for --name and the global ones
+	file      sweepfile.Options
+	reuse     sweepfile.ReuseOptions
+	hasName   bool     // --name was given
+	flags     []string // those that were given, except for --name and the global ones
+	editFlags []string // those of flags that swath edit has too
 }
 
 func (a *commands) submitCommand() *cobra.Command {
@@ -35,7 +38,8 @@ func (a *commands) submitCommand() *cobra.Command {
 		Args: sweepfile.OneFileArg,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			opt.hasName = cmd.Flags().Changed("name")
-			opt.flags = flagsToRepeat(cmd)
+			edit, _, _ := cmd.Root().Find([]string{"edit"}) // it exists
+			opt.flags, opt.editFlags = flagsToRepeat(cmd, cmd), flagsToRepeat(cmd, edit)
 			return a.submit(cmd.Context(), args[0], opt)
 		},
 	}
@@ -94,7 +98,7 @@ func (a *commands) submit(ctx context.Context, file string, opt submitOptions) e
 	st, err := a.files.Submit(ctx, cl, f, sweepfile.Submission{ID: sweepfile.NewSweepID(), Name: name, Reuse: reuse, MayRunRemotely: true})
 	if err != nil {
 		if errors.Is(err, sweeps.ErrExists) {
-			return nameTakenError(ctx, cl, f, cmp.Or(name, f.Spec.Name), append([]string{file}, opt.flags...))
+			return nameTakenError(ctx, cl, f, cmp.Or(name, f.Spec.Name), file, opt)
 		}
 		return err
 	}
@@ -124,10 +128,10 @@ func (a *commands) submit(ctx context.Context, file string, opt submitOptions) e
 	return a.PrintJSON(status)
 }
 
-// flagsToRepeat returns the flags that a hint needs to submit the same sweep under another name.
-func flagsToRepeat(cmd *cobra.Command) (words []string) {
+// flagsToRepeat returns the flags that a hint needs to give the same sweep to the command target.
+func flagsToRepeat(cmd, target *cobra.Command) (words []string) {
 	cmd.LocalFlags().VisitAll(func(flag *pflag.Flag) {
-		if !flag.Changed || flag.Name == "name" {
+		if !flag.Changed || flag.Name == "name" || target.Flags().Lookup(flag.Name) == nil {
 			return
 		}
 		values := []string{flag.Value.String()}
@@ -141,19 +145,48 @@ func flagsToRepeat(cmd *cobra.Command) (words []string) {
 	return words
 }
 
-// nameTakenError gives the commands that submit a file whose name is taken. args are the arguments of submit.
-func nameTakenError(ctx context.Context, cl *home.Client, f *sweepfile.File, name string, args []string) error {
+// nameTakenError gives the commands that submit a file whose name is taken. file is its path as it was typed.
+func nameTakenError(ctx context.Context, cl *home.Client, f *sweepfile.File, name, file string, opt submitOptions) error {
 	all, _ := cl.Sweeps(ctx) // without the list, the hint's name may be taken too
 	find := func(name string) int {
 		return slices.IndexFunc(all, func(st *sweeps.SweepStatus) bool { return st.Name == name })
+	}
+	if _, own := sweepfile.FindRenamed(ctx, cl, all, name); own != nil && !opt.hasName {
+		name += "-" + own.By // the coordinator has tried this name too
 	}
 	unused := name
 	for n := 2; unused == name || find(unused) >= 0; n++ {
 		unused = fmt.Sprintf("%s-%d", name, n)
 	}
-	hints := fmt.Sprintf("\nhint: choose another name: `swath submit %s --name %s`", shell.Quote(args...), unused)
-	if i := find(name); i >= 0 && !all[i].State.Terminal() && f.WasSubmittedAs(cl, all[i]) {
-		hints += fmt.Sprintf("\nhint: %s has not ended; if this file replaces it, run `swath cancel %[1]s --yes`", name)
+	hints := fmt.Sprintf("\nhint: choose another name: `swath submit %s --name %s`", shell.Quote(append([]string{file}, opt.flags...)...), unused)
+	owner := ""
+	if i := find(name); i >= 0 {
+		owner = app.OtherOwnerSuffix(cl, all[i])
+		isFromFile := owner == "" && f.WasSubmittedAs(cl, all[i])
+		if isFromFile && acceptsAsEdit(ctx, cl, all[i].ID, f) {
+			hints = fmt.Sprintf("\nhint: to apply the changed file and keep the finished trials, run `swath edit %s`", shell.Quote(append([]string{name, file}, opt.editFlags...)...)) + hints
+		}
+		if isFromFile && !all[i].State.Terminal() {
+			hints += fmt.Sprintf("\nhint: %s has not ended; if this file replaces it, run `swath cancel %[1]s --yes`", name)
+		}
 	}
-	return fmt.Errorf("%w: %s: a sweep named %q already exists%s", sweeps.ErrExists, f.DisplayName(), name, hints)
+	return fmt.Errorf("%w: %s: a sweep%s named %q already exists%s", sweeps.ErrExists, f.DisplayName(), owner, name, hints)
+}
+
+// acceptsAsEdit reports whether a file differs from that of a sweep in a way that swath edit accepts, while the code and the data are unchanged.
+func acceptsAsEdit(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *sweepfile.File) bool {
+	st, err := cl.Sweep(ctx, string(id))
+	if err != nil {
+		return false
+	}
+	before, err := sweepfile.ParseRecorded(st)
+	if err != nil {
+		return false
+	}
+	f = f.AsVersionOf(before.Spec)
+	if len(spec.Differences(st.Source, f.Source)) == 0 || f.DescribeCodeOrDataChange(ctx, cl, st.Sweep) != "" {
+		return false
+	}
+	_, _, err = cl.Edit(ctx, string(id), sweeps.Edit{Source: f.Source, File: f.Path, Preview: true})
+	return err == nil
 }
