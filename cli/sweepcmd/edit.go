@@ -104,20 +104,19 @@ func (a *commands) changeNameOrOwner(ctx context.Context, sweep string, e sweeps
 }
 
 func (a *commands) edit(ctx context.Context, sweep, file string, opt editOptions) error {
-	f, err := a.files.Load(file, opt.file)
+	f, err := a.files.Read(file, opt.file)
 	if err != nil {
 		return err
-	}
-	if !opt.file.NoCheck {
-		if err := f.Check(); err != nil {
-			return err
-		}
 	}
 	cl, st, err := a.Config.ConnectToSweep(ctx, home.ToMaintain, sweep)
 	if err != nil {
 		return err
 	}
 	defer cl.Close()
+	f = f.WithSecretsOf(st.Source)
+	if err := f.CheckRun(opt.file.NoCheck); err != nil {
+		return err
+	}
 	before, parseErr := sweepfile.ParseRecorded(st)
 	if parseErr == nil {
 		f = f.AsVersionOf(before.Spec)

@@ -12,6 +12,7 @@ import (
 	"swath/internal/fileio"
 	"swath/internal/plural"
 	"swath/sweeps"
+	"swath/sweeps/command"
 	"swath/sweeps/spec"
 	"swath/trainer/builtin"
 	"swath/trainer/data"
@@ -26,8 +27,21 @@ func (a *Loader) noteUnsentInputs(ctx context.Context, cl *home.Client, f *File)
 	if len(unsent) == 0 || a.allWorkersUseHome(ctx, cl) {
 		return
 	}
-	a.Note("note: workers do not get %s\nhint: if trials only read these files, and the workers lack them, set this in the sweep file: data: %s",
-		plural.List(unsent), yamlList(withoutNestedPaths(slices.Concat(f.Spec.Data, unsent))))
+	var inputs, credentials []string
+	for _, name := range unsent {
+		if outputpaths.LooksLikeCredentials(filepath.Join(f.WorkDir, name)) {
+			credentials = append(credentials, name)
+		} else {
+			inputs = append(inputs, name)
+		}
+	}
+	if len(inputs) > 0 {
+		a.Note("note: workers do not get %s\nhint: if trials only read these files, and the workers lack them, set this in the sweep file: data: %s",
+			plural.List(inputs), yamlList(withoutNestedPaths(slices.Concat(f.Spec.Data, inputs))))
+	}
+	if len(credentials) > 0 {
+		a.Note("note: workers do not get %s\nhint: %s", plural.List(credentials), command.CredentialsHint)
+	}
 }
 
 // allWorkersUseHome reports whether workers are connected, and all of them keep their files in this home.

@@ -44,10 +44,19 @@ func (s *codeService) FindData(_ context.Context, r *pb.FindDataRequest) (*pb.Fi
 	return &pb.FindDataResponse{Known: found.HasManifest, Missing: found.MissingChunks, HasSource: found.HasSource, Programs: true}, err
 }
 
-func (s *codeService) GetSourceText(_ context.Context, r *pb.GetSourceTextRequest) (*pb.GetSourceTextResponse, error) {
+func (s *codeService) GetSourceText(ctx context.Context, r *pb.GetSourceTextRequest) (*pb.GetSourceTextResponse, error) {
 	if r.GetAttempt() != nil {
-		text, run, err := s.c.AttemptSourceText(wire.RefFromProto(r.GetAttempt()))
-		return &pb.GetSourceTextResponse{Text: wire.SourceTextToProto(text), Run: wire.ProvenanceToProto(run)}, err
+		ref := wire.RefFromProto(r.GetAttempt())
+		text, run, err := s.c.AttemptSourceText(ref)
+		if err != nil {
+			return nil, err
+		}
+		sw, err := s.c.SweepRecord(ref.Sweep)
+		if err != nil {
+			return nil, err
+		}
+		run = coordinator.TrialForReader(withReader(ctx), sw, &sweeps.Trial{Run: run}).Run
+		return &pb.GetSourceTextResponse{Text: wire.SourceTextToProto(text), Run: wire.ProvenanceToProto(run)}, nil
 	}
 	text, err := s.c.SourceText(r.GetSweep())
 	return &pb.GetSourceTextResponse{Text: wire.SourceTextToProto(text)}, err

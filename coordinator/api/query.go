@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"swath/coordinator"
 	pb "swath/proto/swath/v1"
 	"swath/proto/wire"
 	"swath/results"
@@ -137,7 +138,7 @@ func sendHeaderIfUnsent(m *pb.QueryTrialsResponse, stream queryStream) error {
 	return stream.Send(m)
 }
 
-func (s *sweepService) FindTrials(_ context.Context, r *pb.FindTrialsRequest) (*pb.FindTrialsResponse, error) {
+func (s *sweepService) FindTrials(ctx context.Context, r *pb.FindTrialsRequest) (*pb.FindTrialsResponse, error) {
 	m := &pb.FindTrialsResponse{}
 	find := s.c.TrialWithSummaries
 	if r.GetAnySeed() {
@@ -148,6 +149,11 @@ func (s *sweepService) FindTrials(_ context.Context, r *pb.FindTrialsRequest) (*
 		if err != nil {
 			return nil, err
 		}
+		sw, err := s.c.SweepRecord(t.Sweep)
+		if err != nil {
+			return nil, err
+		}
+		t = coordinator.TrialForReader(withReader(ctx), sw, t)
 		p := wire.TrialToProto(t)
 		p.Run = wire.ProvenanceToProto(t.Run)
 		p.Past = wire.ConvertAll(t.Past, wire.PastAttemptToProto)

@@ -316,8 +316,9 @@ type checkpoint struct {
 func (s *Server) serveTrialDetails(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
 	out := trialDetails{Attempts: []attempt{}, Metrics: []metric{}, Machine: []usageSeries{}, Checkpoints: []checkpoint{}}
 	name := r.PathValue("sweep") + "/" + r.PathValue("index")
+	ctx := coordinator.WithReader(r.Context(), callerOf(r))
 	var err error
-	if out.Explanation, err = c.Explain(r.Context(), name); err != nil {
+	if out.Explanation, err = c.Explain(ctx, name); err != nil {
 		return err
 	}
 	t, err := c.TrialWithSummaries(name)
@@ -341,7 +342,7 @@ func (s *Server) serveTrialDetails(w http.ResponseWriter, r *http.Request, c *co
 	out.Class = row.Class
 	out.Error = row.Error
 	out.Labels = labelsOf(d.file)
-	if out.Command, err = c.TrialCommand(t); err != nil {
+	if out.Command, err = c.TrialCommand(ctx, t); err != nil {
 		return err
 	}
 

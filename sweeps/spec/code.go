@@ -1,5 +1,11 @@
 package spec
 
+import (
+	"strings"
+
+	"swath/sweeps/command"
+)
+
 // decodeCodeAndSetup decodes the keys that say which version of the program runs, and what it needs.
 func (d *decoder) decodeCodeAndSetup(s *Spec, given keyLookup) {
 	if n, ok := given("code"); ok {
@@ -14,6 +20,11 @@ func (d *decoder) decodeCodeAndSetup(s *Spec, given keyLookup) {
 			if line, ok := d.decodeString(item, "setup"); ok && line != "" {
 				s.Setup = append(s.Setup, line)
 			}
+		}
+	}
+	for _, key := range []string{"setup", "command"} {
+		if n, ok := given(key); ok && strings.Contains(formatInline(n), command.RedactedValue) {
+			d.submitErrorf(n, "a secret in %s was redacted when this file was displayed; hint: write its value in place of %s", key, command.RedactedValue)
 		}
 	}
 	if n, ok := given("warm"); ok {

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"swath/sweeps/command"
 )
 
 // Difference is a part of a sweep file that differs in a later version of the file.
@@ -19,18 +21,19 @@ type Difference struct {
 // not matter.
 func Differences(before, after []byte) (out []Difference) {
 	a, b := topLevelValues(before), topLevelValues(after)
+	secrets := SecretsIn(before, after)
 	for _, key := range keyNames {
-		out = appendDifferences(out, key, a[key], b[key])
+		out = appendDifferences(secrets, out, key, a[key], b[key])
 	}
 	return out
 }
 
-func appendDifferences(out []Difference, key string, a, b *yaml.Node) []Difference {
+func appendDifferences(s command.Secrets, out []Difference, key string, a, b *yaml.Node) []Difference {
 	if sameNode(a, b) {
 		return out
 	}
 	if !isMapping(a) || !isMapping(b) {
-		return append(out, Difference{key, formatRedacted(key, a), formatRedacted(key, b)})
+		return append(out, Difference{key, formatRedacted(s, key, a), formatRedacted(s, key, b)})
 	}
 	names, oldValues := mappingMembers(a)
 	newNames, newValues := mappingMembers(b)
@@ -40,25 +43,29 @@ func appendDifferences(out []Difference, key string, a, b *yaml.Node) []Differen
 		}
 	}
 	for _, name := range names {
-		out = appendDifferences(out, key+"."+name, oldValues[name], newValues[name])
+		out = appendDifferences(s, out, key+"."+name, oldValues[name], newValues[name])
 	}
 	return out
 }
 
-// formatRedacted writes the value of a key on one line, without what looks like a secret in env.
-func formatRedacted(key string, n *yaml.Node) string {
-	if name, variable := strings.CutPrefix(key, "env."); variable && n != nil && looksLikeSecret(name, n.Value) {
-		return redactedValue
+// formatRedacted writes the value of a key on one line, without the secrets.
+func formatRedacted(s command.Secrets, key string, n *yaml.Node) string {
+	if n == nil {
+		return ""
 	}
-	if key == "env" && n != nil {
-		n = flowStyleForDisplay(n)
-		for _, v := range envEntries(n) {
-			if looksLikeSecret(v.key, v.value.Value) {
-				v.value.Value = redactedValue
-			}
+	if name, variable := strings.CutPrefix(key, "env."); variable && command.LooksLikeSecret(name, n.Value) {
+		return command.RedactedValue
+	}
+	n = flowStyleForDisplay(n)
+	for _, v := range envEntries(n) {
+		if key == "env" && command.LooksLikeSecret(v.key, v.value.Value) {
+			v.value.Value = command.RedactedValue
 		}
 	}
-	return formatInline(n)
+	for _, item := range itemsOf(n) { // YAML's escapes would disguise them
+		item.Value = s.Hide(item.Value)
+	}
+	return s.Hide(formatInline(n))
 }
 
 // formatInline writes a value as YAML on one line.

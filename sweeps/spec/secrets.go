@@ -6,73 +6,96 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"swath/internal/lazyregexp"
+	"swath/sweeps/command"
 )
 
-// redactedValue stands for a value of env that is a secret. No new sweep runs with it.
-const redactedValue = "(left out)"
-
-var (
-	secretNamePattern = lazyregexp.New(`(?i)passw|passphrase|secret|credential|api_?key|(token|pwd|pass|key|auth|cookie|dsn|(^|_)pat)\d*($|[_.-])`)
-	// secretValuePattern matches API keys of well-known services, addresses with a password, and long random text.
-	secretValuePattern = lazyregexp.New(`^(hf_|sk-|gh[a-z]_|github_pat_|glpat-|xox[a-z]-|AKIA|AIza|eyJ)[\w.-]{8,}$|://[^/\s:]*:[^/\s]+@|PRIVATE KEY|^[A-Za-z\d]{32,}$`)
-)
-
-// looksLikeSecret reports whether a variable of env gives access to something, so that its value is not for others. It decides
-// for reports, pages, their JSON, and descriptions of edits.
-func looksLikeSecret(name, value string) bool {
-	isMacro := strings.HasPrefix(value, "${") && strings.HasSuffix(value, "}")
-	plain := len(value) < 4 || strings.EqualFold(value, "true") || strings.EqualFold(value, "false") || isMacro
-	return !plain && value != redactedValue && (secretNamePattern().MatchString(name) || secretValuePattern().MatchString(value))
-}
-
-// RedactSecrets returns a sweep file for others to read: without the values of env that look like secrets. names has their names.
-func RedactSecrets(source []byte) (shown []byte, names []string) {
-	var values []string
-	shown = replaceEnvValues(source, func(name string, n *yaml.Node) *yaml.Node {
-		if !looksLikeSecret(name, n.Value) {
-			return nil
-		}
-		names = append(names, name)
-		values = append(values, n.Value)
-		return &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: redactedValue, Style: yaml.DoubleQuotedStyle}
-	})
-	for _, v := range values {
-		if len(v) >= 8 { // a comment or the command may have it, too
-			shown = []byte(strings.ReplaceAll(string(shown), v, redactedValue))
+// SecretsIn returns the secrets of sweep files.
+func SecretsIn(sources ...[]byte) (found command.Secrets) {
+	for _, source := range sources {
+		for _, v := range envAndSetup(new(decoder).parseDocument(source)) {
+			if v.key == setupItem {
+				found = append(found, command.SecretsOf(nil, v.value.Value)...)
+			} else {
+				found = append(found, command.SecretsOf(map[string]string{v.key: v.value.Value})...)
+			}
 		}
 	}
+	return found
+}
+
+// RedactSecrets returns a sweep file for others to read: without its secrets. names has their names.
+func RedactSecrets(source []byte) (shown []byte, names []string) {
+	secrets := SecretsIn(source)
+	shown = replaceValues(source, func(name string, n *yaml.Node) *yaml.Node {
+		if name == setupItem {
+			return withValue(n, secrets.Hide(n.Value))
+		}
+		if !command.LooksLikeSecret(name, n.Value) {
+			return nil
+		}
+		return &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: command.RedactedValue, Style: yaml.DoubleQuotedStyle}
+	})
+	for _, v := range secrets {
+		names = append(names, v.Name)
+	}
 	slices.Sort(names)
-	return shown, slices.Compact(names)
+	return []byte(secrets.Hide(string(shown))), slices.Compact(names)
 }
 
 // RestoreSecrets puts the values back that RedactSecrets has removed from a file. before is the whole file.
 func RestoreSecrets(source, before []byte) []byte {
 	known := map[string]*yaml.Node{}
-	for _, v := range envEntries(topLevelValues(before)["env"]) {
+	var setup []string
+	for _, v := range envAndSetup(new(decoder).parseDocument(before)) {
 		known[v.key] = v.value
+		if v.key == setupItem {
+			setup = append(setup, v.value.Value)
+		}
 	}
-	return replaceEnvValues(source, func(name string, n *yaml.Node) *yaml.Node {
-		if n.Value != redactedValue {
+	return replaceValues(source, func(name string, n *yaml.Node) *yaml.Node {
+		if name == setupItem {
+			return withValue(n, command.SecretsOf(nil, setup...).RestoreAssignments(n.Value))
+		}
+		if n.Value != command.RedactedValue {
 			return nil
 		}
 		return known[name]
 	})
 }
 
-// replaceEnvValues replaces the values of env for which replacement returns another value. The rest of the file stays as it is, unless the
-// place of a value cannot be found. Then the file is written anew.
-func replaceEnvValues(source []byte, replacement func(name string, n *yaml.Node) *yaml.Node) []byte {
-	d := &decoder{}
-	root := d.parseDocument(source)
-	var list []entry
+// withValue returns a copy of a scalar with another value; nil if the value is the same.
+func withValue(n *yaml.Node, value string) *yaml.Node {
+	if value == n.Value {
+		return nil
+	}
+	return &yaml.Node{Kind: n.Kind, Tag: n.Tag, Value: value, Style: n.Style}
+}
+
+// setupItem is the key of an item of setup among the variables of env, none of which has this name.
+const setupItem = "="
+
+// envAndSetup returns the variables of env and the items of setup, in the file's order.
+func envAndSetup(root *yaml.Node) (list []entry) {
 	for i := 0; root != nil && i+1 < len(root.Content); i += 2 {
-		if resolveAlias(root.Content[i]).Value == "env" {
-			list = append(list, envEntries(root.Content[i+1])...)
+		switch value := root.Content[i+1]; resolveAlias(root.Content[i]).Value {
+		case "env":
+			list = append(list, envEntries(value)...)
+		case "setup":
+			for _, item := range itemsOf(resolveAlias(value)) {
+				list = append(list, entry{key: setupItem, value: item})
+			}
 		}
 	}
+	return list
+}
+
+// replaceValues replaces the values of env and setup for which replacement returns another value. The rest of the file stays as it is, unless
+// the place of a value cannot be found. Then the file is written anew.
+func replaceValues(source []byte, replacement func(name string, n *yaml.Node) *yaml.Node) []byte {
+	d := &decoder{}
+	root := d.parseDocument(source)
 	changed, needsRewrite := false, false
-	for _, v := range slices.Backward(list) { // the columns of earlier values stay right
+	for _, v := range slices.Backward(envAndSetup(root)) { // the columns of earlier values stay right
 		to := replacement(v.key, v.value)
 		if to == nil {
 			continue

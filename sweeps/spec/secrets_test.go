@@ -63,3 +63,58 @@ func TestOtherVariablesStay(t *testing.T) {
 		t.Errorf("%q are left out", names)
 	}
 }
+
+func TestSecretsOfSetupAreHiddenAndRestored(t *testing.T) {
+	const rest = "program: t.py\nmethod: grid\nmetric: {name: loss}\nparameters: {lr: {values: [1, 2]}}\n"
+	for name, setup := range map[string]string{
+		"plain":            "setup: export HF_TOKEN=Qq7Zr1Tt5Vv9 && pip install a\n",
+		"a list":           "setup: [pip install a, 'export A=1 DB_PASSWORD=\"Qq7 x\"']\n",
+		"escapes":          "setup: \"export DB_PASSWORD=\\\"Qq7x\\\"; pip install a\"\n",
+		"several lines":    "setup: |\n  API_KEY='Qq7$1'\n  export API_KEY\n  pip install a\n",
+		"by its value":     "setup: export DB=postgres://a:Qq7x@db/x; pip install a\n",
+		"after a version":  "setup: conda install \"python=3.12\"; export TOKEN=\"Qq7x\"; pip install a\n",
+		"padding":          "setup: export TOKEN=Qq7x==Qq7 && pip install a\n",
+		"overlapping":      "setup: export TOKEN=Qq7Zr1Tt HF_TOKEN=Qq7Zr1TtQq7 && pip install a\n",
+		"also in env":      "env: {TOKEN: Qq7Zr1Tt5}\nsetup: export TOKEN=Qq7Zr1Tt6 && pip install a\n",
+		"before a command": "setup: TOKEN=Qq7x pip install a\n",
+	} {
+		t.Run(name, func(t *testing.T) {
+			source := []byte(setup + rest)
+			shown, _ := RedactSecrets(source)
+			if text := fmt.Sprint(string(shown), Differences(source, []byte(rest))); strings.Contains(text, "Qq7") {
+				t.Errorf("the secret is shown:\n%s", text)
+			}
+			if hidden, err := Parse(shown, "a.yaml"); err != nil || len(hidden.SubmitErrors) == 0 {
+				t.Errorf("want a file that can be read, but not submitted: %v\n%s", err, shown)
+			}
+			edit := strings.NewReplacer("install a", "install b").Replace
+			restored := RestoreSecrets([]byte(edit(string(shown))), source)
+			if differences := Differences([]byte(edit(string(source))), restored); len(differences) > 0 {
+				t.Errorf("the restored file differs in %v:\n%s", differences, restored)
+			}
+		})
+	}
+}
+
+func TestSetupWithoutSecretsStays(t *testing.T) {
+	source := "setup: |\n  export HF_TOKEN=$(cat ~/.token) API_KEY=\"$MY_KEY\" MAX_TOKENS=4096\n\n  pip install secretstorage==3.3.1\n"
+	if shown, names := RedactSecrets([]byte(source)); len(names) > 0 || string(shown) != source {
+		t.Errorf("%q are left out", names)
+	}
+}
+
+func TestAmbiguousSecretIsNotGuessed(t *testing.T) {
+	before := []byte("setup: [TOKEN=first-one a, TOKEN=second-one b]\n")
+	edited := "setup: [TOKEN=(left out) b]\n"
+	if got := string(RestoreSecrets([]byte(edited), before)); got != edited {
+		t.Errorf("got %q, want it unchanged", got)
+	}
+}
+
+func TestCommandRefersToSecrets(t *testing.T) {
+	secrets := SecretsIn([]byte("env: {DB: 'pg://a:Qq7@db/${sweep}', N: 4096}\nsetup: export TOKEN=Qq7Zr1Tt5\n"))
+	got := secrets.HideInCommand([]string{"env", "DB=pg://a:Qq7@db/s", "N=4096", "t", "--login=Qq7Zr1Tt5"})
+	if want := []string{"env", "DB=${envvar:DB}", "N=4096", "t", "--login=${envvar:TOKEN}"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

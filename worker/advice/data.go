@@ -9,6 +9,7 @@ import (
 	"swath/internal/fileio"
 	"swath/internal/lazyregexp"
 	"swath/sweeps"
+	"swath/sweeps/command"
 	"swath/worker/code"
 )
 
@@ -36,13 +37,16 @@ func (t *Trial) dataFileHint() string {
 	case isData && permissionDeniedPattern().MatchString(t.Outcome.Message):
 		return fmt.Sprintf("the script cannot write %s, because a worker's copy of `data` is read-only; hint: write to another path, or list the file under `outputs`", file)
 	case !isData && isAbsent && notFoundPattern().MatchString(t.Outcome.Message):
+		problem := fmt.Sprintf("%s is not in the code snapshot, which omits %s", file, code.OmissionReason(file))
+		if command.IsNamedLikeCredentials(file) {
+			return problem + "; hint: " + command.CredentialsHint
+		}
 		var entries []string
 		for _, d := range t.Task.Data {
 			entries = append(entries, d.Path)
 		}
 		entries = append(entries, filepath.ToSlash(t.topmostMissingPath(file)))
-		return fmt.Sprintf("%s is not in the code snapshot, which omits %s; hint: %s", file, code.OmissionReason(file),
-			sweeps.EntryHint("if it is an input, add to the sweep file", "data: "+formatYAMLList(entries...)))
+		return problem + "; hint: " + sweeps.EntryHint("if it is an input, add to the sweep file", "data: "+formatYAMLList(entries...))
 	}
 	return ""
 }

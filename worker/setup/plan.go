@@ -18,6 +18,7 @@ import (
 	"unicode/utf8"
 
 	"swath/internal/lazyregexp"
+	"swath/sweeps/command"
 )
 
 // effect says what a command may do. Each includes the previous ones.
@@ -38,6 +39,8 @@ type step struct {
 
 // Plan is the setup of a sweep in a directory.
 type Plan struct {
+	Secrets command.Secrets // are hidden where the log names a command
+
 	dir          string
 	steps        []step
 	text         string // the commands, and the scripts that they name

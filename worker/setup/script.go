@@ -84,7 +84,7 @@ func (p *Plan) Command(stage Stage, venv, out string) ([]string, error) {
 		}
 		switch {
 		case !replays:
-			add("swath_announce "+shell.Quote(s.text), s.text)
+			add("swath_announce "+shell.Quote(p.Secrets.Hide(s.text)), s.text)
 		case hasBash && !mentionsVariables().MatchString(s.text): // it may change the directory, but its failure does not matter
 			add("swath_step=", s.text)
 		case hasBash || s.effect == setsVariables:

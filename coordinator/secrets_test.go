@@ -1,0 +1,35 @@
+package coordinator_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"swath/coordinator"
+	"swath/sweeps"
+)
+
+func TestOnlyTheOwnerAndAdminsGetTheRealCommand(t *testing.T) {
+	sw := &sweeps.Sweep{By: "anna", Source: []byte("env: {HF_TOKEN: Qq7-new}"), Versions: []sweeps.Version{{Source: []byte("env: {API_KEY: Qq7-old}")}}}
+	trial := &sweeps.Trial{
+		Run:  &sweeps.Provenance{Command: []string{"env", "HF_TOKEN=Qq7-new", "train"}},
+		Past: []sweeps.PastAttempt{{Run: &sweeps.Provenance{Env: []string{"API_KEY=Qq7-old"}}}},
+	}
+	for _, c := range []struct {
+		name string
+		role sweeps.Role
+		want int
+	}{
+		{"anna", sweeps.RoleViewer, 0},
+		{"ben", sweeps.RoleUser, 0},
+		{"ben", sweeps.RoleResearcher, 0},
+		{"anna", sweeps.RoleResearcher, 2},
+		{"ben", sweeps.RoleAdmin, 2},
+		{"", sweeps.RoleOwner, 2},
+	} {
+		shown := coordinator.TrialForReader(coordinator.WithReader(t.Context(), sweeps.Member{Name: c.name, Role: c.role}), sw, trial)
+		if text := fmt.Sprint(shown.Run.Command, shown.Past[0].Run.Env); strings.Count(text, "Qq7") != c.want {
+			t.Errorf("the %s %s gets %s, want %d secrets", c.role, c.name, text, c.want)
+		}
+	}
+}
