@@ -17,6 +17,7 @@ func TestAdviceAboutCopiedData(t *testing.T) {
 		{"FileNotFoundError: ratings.csv not found.", "data: [faces, ratings.csv]"},
 		{"FileNotFoundError: ratings.npz not found.", "omits .npz files unless git tracks them"},
 		{"cat: data/u.data: No such file or directory", "data: [faces, data]"},
+		{missing + "'keys/kaggle.json'", "hint: put credentials on the workers"},
 		{missing + "'/mnt/u.data'", ""},
 		{missing + "'faces/typo.png'", ""},
 		{"KeyError: 'data'", ""},
