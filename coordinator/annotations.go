@@ -12,7 +12,7 @@ func (c *Coordinator) Annotate(ctx context.Context, change sweeps.AnnotationChan
 	if err := change.Check(); err != nil {
 		return err
 	}
-	sw, err := c.findSweep(string(change.Sweep))
+	sw, err := c.findSweepToChange(ctx, string(change.Sweep))
 	if err != nil {
 		return err
 	}

@@ -16,49 +16,11 @@ import (
 
 // A user's action and its audit log entry are written in the same commit.
 
-type userKey struct{}
-
-// WithUser returns a context for calls by a user. The audit log records their actions under this name.
-func WithUser(ctx context.Context, name string) context.Context {
-	return context.WithValue(ctx, userKey{}, name)
-}
-
-func userOf(ctx context.Context) string {
-	name, _ := ctx.Value(userKey{}).(string)
-	return name
-}
-
-type onlyOwnKey struct{}
-
-// WithOnlyOwnSweeps returns a context for calls that change only the user's own sweeps. For the sweep of another user they return
-// ErrNotOwner, and change nothing.
-func WithOnlyOwnSweeps(ctx context.Context) context.Context {
-	return context.WithValue(ctx, onlyOwnKey{}, true)
-}
-
 // withUserFrom returns the request with the user of the context.
 func (r request) withUserFrom(ctx context.Context) request {
 	r.user = userOf(ctx)
-	r.onlyOwn = ctx.Value(onlyOwnKey{}) != nil
 	r.reply = make(chan error, 1)
 	return r
-}
-
-// checkOwner returns an error if the request is restricted to its user's sweeps and would change another user's sweep.
-func (c *Coordinator) checkOwner(r request, entry *sweeps.AuditEntry) error {
-	if entry == nil {
-		return nil
-	}
-	sw := c.reuseKeys[entry.Sweep]
-	return r.checkOwner(sw.name, sw.owner)
-}
-
-// checkOwner is [Coordinator.checkOwner] for a sweep with this name and owner.
-func (r request) checkOwner(sweep, owner string) error {
-	if r.onlyOwn && owner != "" && owner != r.user {
-		return fmt.Errorf("%w: sweep %s belongs to %s", sweeps.ErrNotOwner, sweep, owner)
-	}
-	return nil
 }
 
 // RecordAuditEntry adds an audit log entry for an action that does not involve the dispatcher.
@@ -104,7 +66,7 @@ func (c *Coordinator) auditEntryForRequest(state *dispatch.State, r request) *sw
 	if a == nil {
 		return nil
 	}
-	a.By, a.At = r.user, c.cfg.Now()
+	a.By, a.At = r.user.name, c.cfg.Now()
 	if a.Target == "" {
 		a.Target = c.reuseKeys[a.Sweep].name
 	}
@@ -152,6 +114,8 @@ func (c *Coordinator) auditEntryForEvent(state *dispatch.State, ev dispatch.Even
 		}
 		detail := plural.Count(len(e.Trials), "trial")
 		return &sweeps.AuditEntry{Command: "rerun", Sweep: e.Submit.Sweep.ID, Detail: detail}
+	case dispatch.SetSeedName:
+		return &sweeps.AuditEntry{Command: "extend", Sweep: e.Sweep.ID, Detail: "seed name: " + e.Name}
 	case dispatch.Remeasure:
 		return &sweeps.AuditEntry{Command: "reread", Sweep: e.Sweep.ID}
 	case dispatch.Relabel:

@@ -18,7 +18,7 @@ type objectiveChooser struct{ c *Coordinator }
 
 // answer answers a ChooseObjective effect of the dispatcher, outside the loop.
 func (o objectiveChooser) answer(ctx context.Context, q dispatch.ChooseObjective) {
-	err := o.choose(WithUser(ctx, "swath"), string(q.Sweep)) // the name is for the audit log
+	err := o.choose(WithUser(ctx, "swath", sweeps.RoleOwner), string(q.Sweep)) // the name is for the audit log
 	if ctx.Err() != nil {
 		return // the next coordinator asks again
 	}

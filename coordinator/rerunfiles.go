@@ -1,7 +1,6 @@
 package coordinator
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,17 +13,13 @@ import (
 )
 
 // preserveFilesBeforeRerun keeps the files of those trials that have a result. After an error, they must not be rerun.
-func (c *Coordinator) preserveFilesBeforeRerun(ctx context.Context, sw *sweeps.Sweep, trials []*sweeps.Trial) error {
+func (c *Coordinator) preserveFilesBeforeRerun(sw *sweeps.Sweep, trials []*sweeps.Trial) error {
 	trials = slices.DeleteFunc(slices.Clone(trials), func(t *sweeps.Trial) bool {
 		hasResult := t.State == sweeps.TrialFinished || t.IsDiscarded()
 		return !hasResult || t.IsReused()
 	})
 	if len(trials) == 0 || c.cfg.Artifacts == nil {
 		return nil
-	}
-	caller := request{}.withUserFrom(ctx)
-	if err := caller.checkOwner(sw.Name, sw.By); err != nil {
-		return err
 	}
 	all, err := c.Files.Artifacts.List(sw.ID)
 	if err != nil {

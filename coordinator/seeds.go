@@ -59,7 +59,7 @@ func hasAddedSeed(t *sweeps.Trial) bool {
 // SetSeedName chooses the option or config key that gets a sweep's added seeds. It fails if trials have had their seeds elsewhere,
 // because a rerun would then change their results.
 func (c *Coordinator) SetSeedName(ctx context.Context, nameOrID, name, defaultSeed string) (*sweeps.SweepStatus, error) {
-	sw, err := c.findSweep(nameOrID)
+	sw, err := c.findSweepToChange(ctx, nameOrID)
 	if err != nil {
 		return nil, err
 	}

@@ -18,7 +18,7 @@ import (
 // Settle adds the key settle to the file of a sweep, and starts the first round if the sweep has ended. A zero field of the options
 // keeps the file's value, or else the default.
 func (c *Coordinator) Settle(ctx context.Context, nameOrID string, options spec.Settle) (*sweeps.SweepStatus, error) {
-	sw, err := c.findSweep(nameOrID)
+	sw, err := c.findSweepToChange(ctx, nameOrID)
 	if err != nil {
 		return nil, err
 	}

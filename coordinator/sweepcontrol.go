@@ -18,6 +18,9 @@ func (c *Coordinator) Submit(ctx context.Context, s sweeps.Submission) (*sweeps.
 	if s.ID == "" {
 		return nil, fmt.Errorf("%w: a submission needs an id", sweeps.ErrInvalid)
 	}
+	if err := CheckSweepID(ctx, c, s.ID); err != nil {
+		return nil, err
+	}
 	var parsed *parsedSpec
 	err := panics.Query(c.cfg.Log, "planning the sweep file", func() (err error) {
 		parsed, err = parseNewSpec(s.Source, s.File)
@@ -99,7 +102,7 @@ func (c *Coordinator) Pause(ctx context.Context, nameOrID string, now bool) (*sw
 
 // Resume ends a pause.
 func (c *Coordinator) Resume(ctx context.Context, nameOrID string) (*sweeps.SweepStatus, error) {
-	if sw, err := c.findSweep(nameOrID); err == nil && !sw.State.Terminal() {
+	if sw, err := c.findSweepToChange(ctx, nameOrID); err == nil && !sw.State.Terminal() {
 		defer renewProjectBackup(ctx, c, sw)()
 	}
 	return c.applyToSweep(ctx, nameOrID, "resumed", func(id sweeps.SweepID) dispatch.Event { return dispatch.Resume{Sweep: id} })
@@ -108,7 +111,7 @@ func (c *Coordinator) Resume(ctx context.Context, nameOrID string) (*sweeps.Swee
 // StopTrials ends single trials of a sweep. A trial that trains is finished with the metrics that it has reported, and a trial
 // that waits is cancelled. It returns how many trials it ends: trials that have ended stay as they are.
 func (c *Coordinator) StopTrials(ctx context.Context, nameOrID string, indices []int64) (*sweeps.SweepStatus, int64, error) {
-	sw, err := c.findSweep(nameOrID)
+	sw, err := c.findSweepToChange(ctx, nameOrID)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -135,7 +138,7 @@ func (c *Coordinator) StopTrials(ctx context.Context, nameOrID string, indices [
 
 // applyToSweep applies an event to a sweep and returns the sweep's status afterwards.
 func (c *Coordinator) applyToSweep(ctx context.Context, nameOrID, what string, event func(sweeps.SweepID) dispatch.Event) (*sweeps.SweepStatus, error) {
-	sw, err := c.findSweep(nameOrID)
+	sw, err := c.findSweepToChange(ctx, nameOrID)
 	if err != nil {
 		return nil, err
 	}
@@ -203,7 +206,7 @@ func (c *Coordinator) IsDormant(sw *sweeps.Sweep) bool {
 
 // Rerun makes trials of a sweep pending again and returns how many.
 func (c *Coordinator) Rerun(ctx context.Context, nameOrID string, which sweeps.Rerun) (*sweeps.SweepStatus, int64, error) {
-	sw, err := c.findSweep(nameOrID)
+	sw, err := c.findSweepToChange(ctx, nameOrID)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -253,7 +256,7 @@ func (c *Coordinator) rerunLocked(ctx context.Context, sw *sweeps.Sweep, parsed 
 	if err != nil {
 		return nil, 0, fmt.Errorf("find the trials to rerun of sweep %q: %w", sw.Name, err)
 	}
-	if err := c.preserveFilesBeforeRerun(ctx, sw, event.Trials); err != nil {
+	if err := c.preserveFilesBeforeRerun(sw, event.Trials); err != nil {
 		return nil, 0, err
 	}
 	event.Submit = dispatch.Submit{Plan: parsed.plan, Policy: policy}

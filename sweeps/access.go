@@ -36,7 +36,7 @@ const (
 )
 
 // JoinRoles are the roles that a token can give.
-var JoinRoles = []Role{RoleWorker, RoleViewer, RoleUser, RoleAdmin}
+var JoinRoles = []Role{RoleWorker, RoleViewer, RoleResearcher, RoleUser, RoleAdmin}
 
 // JoinToken is the record of a token with which machines or users join a coordinator.
 type JoinToken struct {

@@ -138,7 +138,7 @@ func (a *commands) serveCoordinator(ctx context.Context, membersOnly bool, flags
 	dashboard.PrintAddress("")
 	if join != "" && !a.JSON {
 		fmt.Fprintln(a.Stdout, join)
-		fmt.Fprintln(a.Stdout, "to submit and query from another machine, log in there with the command that `swath token create --role user` prints")
+		fmt.Fprintln(a.Stdout, "to submit and query from another machine, log in there with the command that `swath token create --role researcher --name NAME` prints")
 		fmt.Fprintln(a.Stdout, dashboard.RemoteAccessAdvice())
 	}
 	if err := notifySystemd("READY=1"); err != nil {

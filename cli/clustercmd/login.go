@@ -25,7 +25,7 @@ func (a *commands) loginCommand() *cobra.Command {
 swath copies its binary there and connects through your ssh command, so you need no token or open port.
 All commands then use that coordinator, including run, ui and backup. --home selects this machine.
 
-Otherwise, exchange a token from swath token create --role user for a client certificate, which is renewed automatically.
+Otherwise, exchange a token from swath token create --role researcher --name NAME for a client certificate, which is renewed automatically.
 Commands then use this coordinator, except that swath run still trains on this machine; swath submit uses the coordinator's workers.
 If a sweep is not found at the coordinator, commands look in your local swath home.
 --coordinator, --home, and a coordinator that is running on your swath home take precedence.
@@ -45,7 +45,7 @@ in, a used-up or expired token is only a warning.`,
 			case !strings.Contains(args[0], "/"):
 				return a.changeLoginAddress(cmd.Context(), strings.TrimSpace(args[0]))
 			}
-			addr, i, err := a.Config.JoinWithToken(cmd.Context(), args[0], sweeps.RoleUser, a.memberName(sweeps.RoleUser))
+			addr, i, err := a.Config.JoinWithToken(cmd.Context(), args[0], sweeps.RoleResearcher, a.memberName(sweeps.RoleResearcher))
 			if errors.Is(err, sweeps.ErrUnauthenticated) {
 				return a.fallBackToExistingLogin(cmd.Context(), addr, err)
 			}

@@ -53,7 +53,7 @@ func (a *commands) tokenCommand() *cobra.Command {
 		Long: `Manage access to a coordinator. A coordinator that other machines can reach requires authentication. A
 worker or user exchanges a token for its own client certificate, which you can revoke individually.`,
 		Example: `  swath token create
-  swath token create --role user --name anna
+  swath token create --role researcher --name anna
   swath token ls
   swath token revoke gpu-box-3`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
@@ -78,17 +78,21 @@ func (a *commands) tokenCreateCommand() *cobra.Command {
 		Short: "Create a token, and print the command that uses it",
 		Long: `Create a token, and print the command to run on the other machine. The roles are:
 
-  worker  runs trials
-  viewer  reads sweeps, results and logs
-  user    also submits and changes sweeps
-  admin   also manages workers and tokens`,
-		Example: `  swath token create                                    # for workers
-  swath token create --role viewer --name anna --uses 1`,
+  worker      runs trials
+  viewer      reads sweeps, results and logs
+  researcher  also submits sweeps, and changes its own
+  user        also changes everybody's sweeps
+  admin       also manages workers and tokens
+
+In a group, give everyone the role researcher, with --name. All logins with that name own the same sweeps. Without it, each login is a separate owner.`,
+		Example: `  swath token create                                # for workers
+  swath token create --role researcher --name anna  # for a colleague
+  swath token create --role viewer --name ben --uses 1`,
 		Args: app.ExactArgs(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.createToken(cmd.Context(), opt) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&opt.role, "role", string(sweeps.RoleWorker), "`ROLE` to grant: worker, viewer, user or admin")
+	f.StringVar(&opt.role, "role", string(sweeps.RoleWorker), "`ROLE` to grant: worker, viewer, researcher, user or admin")
 	f.String("name", "", "`NAME` of the worker or user (default its host name or user name)")
 	f.DurationVar(&opt.expires, "expires", server.TokenLifetime, "lifetime of the token; clients that have joined keep their access")
 	f.IntVar(&opt.uses, "uses", 0, "number of workers or users that may join with it (default unlimited)")
@@ -113,6 +117,9 @@ func (a *commands) createToken(ctx context.Context, opt tokenCreateOptions) erro
 		return err
 	}
 	a.Note("for %s, until %s", a.describeTokenUses(t), t.Expires.Local().Format(time.DateTime))
+	if t.Role == sweeps.RoleResearcher && t.Name == "" {
+		a.Note("note: each login with this token is a separate owner of sweeps\nhint: pass --name, so that all logins of a user own the same sweeps")
+	}
 	if t.Role != sweeps.RoleWorker {
 		a.printDashboardLink(ctx, cl, addr, secret)
 	}
@@ -225,7 +232,7 @@ func (a *commands) tokenRevokeCommand() *cobra.Command {
 revoked worker's trials are rescheduled when its lease expires.
 
 Revoking a user also invalidates the token they joined with, tokens for their name, and tokens they
-created. Revoking a token does not affect clients that have already joined with it.`,
+created. Their sweeps keep running, and the command names them. Revoking a token does not affect clients that have already joined with it.`,
 		Example: `  swath token revoke gpu-box-3
   swath token revoke t-5f1c20aa`,
 		Args: app.ExactArgs(1, "one token, user or worker"),
@@ -251,9 +258,21 @@ created. Revoking a token does not affect clients that have already joined with 
 			for _, m := range members {
 				err = errors.Join(err, a.PrintResult(m, "%s %s (%s) is revoked", m.Role, m.Name, m.ID))
 			}
-			return err
+			return errors.Join(err, a.noteRunningSweeps(cmd.Context(), cl, members))
 		},
 	})
+}
+
+// noteRunningSweeps names the sweeps of revoked members that still use the workers.
+func (a *commands) noteRunningSweeps(ctx context.Context, cl *home.Client, revoked []sweeps.Member) error {
+	list, err := cl.Sweeps(ctx)
+	for _, st := range list {
+		isOwner := func(m sweeps.Member) bool { return m.Name == st.By && m.Role != sweeps.RoleWorker }
+		if st.State == sweeps.SweepRunning && slices.ContainsFunc(revoked, isOwner) {
+			a.Note("note: sweep %s of %s keeps running, unless you cancel it", st.Name, st.By)
+		}
+	}
+	return err
 }
 
 // memberName is the name of this machine or its user as a member. A name in the token has precedence.

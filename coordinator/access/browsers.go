@@ -28,7 +28,7 @@ func (a *Authority) LogInBrowser(secret, name string) (_ sweeps.Member, cookie s
 		return sweeps.Member{}, "", err
 	}
 	if t.Role == sweeps.RoleWorker {
-		return sweeps.Member{}, "", fmt.Errorf("%w: the token is for workers\nhint: create a user token with `swath token create --role user`", sweeps.ErrForbidden)
+		return sweeps.Member{}, "", fmt.Errorf("%w: the token is for workers\nhint: create a user token with `swath token create --role researcher --name NAME`", sweeps.ErrForbidden)
 	}
 	m, err := a.newMember(t, name)
 	if err != nil {

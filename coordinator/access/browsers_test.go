@@ -1,6 +1,7 @@
 package access
 
 import (
+	"errors"
 	"testing"
 	"time"
 
@@ -37,4 +38,28 @@ func TestCallerNeedsACertificateAndRenewalAMember(t *testing.T) {
 	refused(t, err, sweeps.ErrUnauthenticated, "requires authentication")
 	_, err = a.Renew("unknown", request(t))
 	refused(t, err, sweeps.ErrInvalid, "no certificate")
+}
+
+func TestResearchersShareAnOwnerOnlyByTheNameInTheirToken(t *testing.T) {
+	a, err := Open(t.TempDir(), time.Now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"", "ben"} {
+		_, secret := create(t, a, sweeps.JoinToken{Role: sweeps.RoleResearcher, Name: name})
+		_, _, browserErr := a.LogInBrowser(secret, "anna")
+		_, firstErr := a.Join(secret, "anna", request(t))
+		_, secondErr := a.Join(secret, "anna", request(t))
+		if err := errors.Join(browserErr, firstErr, secondErr); err != nil {
+			t.Fatal(err)
+		}
+	}
+	logins := map[string]int{}
+	_, members := a.List()
+	for _, m := range members {
+		logins[m.Name]++
+	}
+	if len(logins) != 4 || logins["ben"] != 3 || logins["anna"] != 0 { // anna may own sweeps without being a member
+		t.Errorf("the logins by name are %v", logins)
+	}
 }

@@ -57,6 +57,9 @@ func (a *Authority) newMember(t token, name string) (member, error) {
 	}
 	var id [8]byte
 	_, _ = rand.Read(id[:]) // it never fails: it ends the program itself
+	if t.Role == sweeps.RoleResearcher && t.Name == "" {
+		name += "-" + hex.EncodeToString(id[:3]) // a name owns sweeps, so nobody may choose that of another owner
+	}
 	return member{Member: sweeps.Member{ID: "m-" + hex.EncodeToString(id[:]), Name: name, Role: t.Role, JoinedAt: a.now().UTC().Truncate(time.Second), Token: t.ID}}, nil
 }
 
@@ -216,21 +219,28 @@ func (a *Authority) CheckMembership(c sweeps.Member) error {
 }
 
 // rejoinHint is [JoinHint] for a caller whose role is unknown.
-const rejoinHint = "run `swath token create --role user` on the coordinator's machine, or `swath token create` if this machine is a worker, then run the printed command here"
+const rejoinHint = "run `swath token create --role researcher --name NAME` on the coordinator's machine, or `swath token create` if this machine is a worker, then run the printed command here"
 
 // JoinHint says how a machine gets a token for a role.
 func JoinHint(role sweeps.Role) string {
+	return "run `" + tokenCommand(role) + "` on the coordinator's machine, then run the printed command here"
+}
+
+func tokenCommand(role sweeps.Role) string {
 	create := "swath token create"
 	if role != sweeps.RoleWorker {
 		create += " --role " + string(role)
 	}
-	return "run `" + create + "` on the coordinator's machine, then run the printed command here"
+	if role == sweeps.RoleResearcher {
+		create += " --name NAME"
+	}
+	return create
 }
 
 // RoleError is the refusal of a member whose action requires another role.
 func RoleError(m sweeps.Member, required sweeps.Role) error {
 	return fmt.Errorf("%w: %s joined as %s, but this action requires the role %s\n"+
-		"hint: run `swath token create --role %s` on the coordinator's machine, and join with that token", sweeps.ErrForbidden, m.Name, m.Role, required, required)
+		"hint: run `%s` on the coordinator's machine, and join with that token", sweeps.ErrForbidden, m.Name, m.Role, required, tokenCommand(required))
 }
 
 // checkNotRevokedOrExpired says why the record of a member no longer gives access; nil if it does.

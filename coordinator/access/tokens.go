@@ -25,7 +25,7 @@ type token struct {
 func (a *Authority) CreateToken(t sweeps.JoinToken, life time.Duration) (sweeps.JoinToken, string, error) {
 	switch {
 	case !slices.Contains(sweeps.JoinRoles, t.Role):
-		return t, "", fmt.Errorf("%w: unknown role %q: expected worker, viewer, user or admin", sweeps.ErrInvalid, t.Role)
+		return t, "", fmt.Errorf("%w: unknown role %q: expected worker, viewer, researcher, user or admin", sweeps.ErrInvalid, t.Role)
 	case life <= 0:
 		return t, "", fmt.Errorf("%w: the lifetime of a token must be more than 0, not %v", sweeps.ErrInvalid, life)
 	case t.MaxUses < 0:

@@ -117,7 +117,7 @@ func rolesOf(r sweeps.Role) Roles {
 	switch r {
 	case sweeps.RoleViewer:
 		return Viewer
-	case sweeps.RoleUser:
+	case sweeps.RoleResearcher, sweeps.RoleUser: // the coordinator decides whose sweeps they change
 		return User
 	case sweeps.RoleAdmin:
 		return Admin
@@ -131,7 +131,7 @@ func rolesOf(r sweeps.Role) Roles {
 
 // leastRole returns the allowed role with the fewest rights. It is the worker's only if no other role is allowed.
 func leastRole(allowed Roles) sweeps.Role {
-	for _, r := range []sweeps.Role{sweeps.RoleViewer, sweeps.RoleUser, sweeps.RoleAdmin} {
+	for _, r := range []sweeps.Role{sweeps.RoleViewer, sweeps.RoleResearcher, sweeps.RoleAdmin} {
 		if rolesOf(r)&allowed != 0 {
 			return r
 		}

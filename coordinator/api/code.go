@@ -36,9 +36,12 @@ func (s *codeService) LocateData(ctx context.Context, r *pb.LocateDataRequest) (
 	return &pb.LocateDataResponse{Address: from, Later: later}, nil
 }
 
-func (s *codeService) FindData(_ context.Context, r *pb.FindDataRequest) (*pb.FindDataResponse, error) {
+func (s *codeService) FindData(ctx context.Context, r *pb.FindDataRequest) (*pb.FindDataResponse, error) {
 	if r.GetSweepId() == "" {
 		return nil, fmt.Errorf("%w: a data request must specify the sweep that needs it", sweeps.ErrInvalid)
+	}
+	if err := coordinator.CheckSweepID(ctx, s.c, sweeps.SweepID(r.GetSweepId())); err != nil {
+		return nil, err
 	}
 	found, err := s.c.Files.FindData(sweeps.SweepID(r.GetSweepId()), sweeps.Data{Digest: r.GetDigest(), Source: r.GetSource(), Stamp: r.GetStamp()})
 	return &pb.FindDataResponse{Known: found.HasManifest, Missing: found.MissingChunks, HasSource: found.HasSource, Programs: true}, err
@@ -75,6 +78,9 @@ func (s *codeService) receiveCode(stream grpc.BidiStreamingServer[pb.UploadCodeR
 	begin := first.GetBegin()
 	if begin.GetSweepId() == "" {
 		return fmt.Errorf("%w: the first message of an upload must specify the sweep and describe the directory", sweeps.ErrInvalid)
+	}
+	if err := coordinator.CheckSweepID(withCallingUser(stream.Context()), s.c, sweeps.SweepID(begin.GetSweepId())); err != nil {
+		return err
 	}
 	u, err := s.c.Files.BeginDataUpload(stream.Context(), sweeps.SweepID(begin.GetSweepId()), begin.GetCode().GetDigest(), begin.GetCode().GetSize())
 	if err != nil {

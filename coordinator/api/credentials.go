@@ -126,10 +126,11 @@ func callerMemberName(ctx context.Context) string {
 
 // withCallingUser identifies the calling user, for the records. A non-member supplies its own name.
 func withCallingUser(ctx context.Context) context.Context {
+	ctx = coordinator.WithUser(ctx, cmp.Or(callerMemberName(ctx), wire.UserOf(ctx)), callerOf(ctx).Role)
 	if wire.WantsToConfirm(ctx) {
-		ctx = coordinator.WithOnlyOwnSweeps(ctx)
+		return coordinator.WithConfirmation(ctx)
 	}
-	return coordinator.WithUser(ctx, cmp.Or(callerMemberName(ctx), wire.UserOf(ctx)))
+	return ctx
 }
 
 // callerOf returns the caller of a method. On a coordinator without members, it returns a caller with an error.

@@ -18,7 +18,7 @@ import (
 // prints, which contains a token, and gets a cookie for it. A program authenticates with a member's certificate.
 
 // roleOrder are the roles that may use the dashboard. Each role includes the rights of the roles before it.
-var roleOrder = []sweeps.Role{sweeps.RoleViewer, sweeps.RoleUser, sweeps.RoleAdmin, sweeps.RoleOwner}
+var roleOrder = []sweeps.Role{sweeps.RoleViewer, sweeps.RoleResearcher, sweeps.RoleUser, sweeps.RoleAdmin, sweeps.RoleOwner}
 
 // These response headers have the role and the name of the user, so that the page knows what the user may do, and whose sweeps are
 // another user's. The name is escaped as in a URL.
@@ -104,7 +104,7 @@ func (s *Server) requireRole(minRole sweeps.Role, next http.Handler) http.Handle
 		}
 		w.Header().Set(roleHeader, string(m.Role))
 		w.Header().Set(userHeader, url.PathEscape(m.Name))
-		ctx, cancel := context.WithCancel(context.WithValue(coordinator.WithUser(r.Context(), m.Name), callerKey{}, m))
+		ctx, cancel := context.WithCancel(context.WithValue(coordinator.WithUser(r.Context(), m.Name, m.Role), callerKey{}, m))
 		defer cancel()
 		if s.opt.Access != nil {
 			defer s.opt.Access.RegisterConnection(m.ID, &requestCanceler{cancel})()

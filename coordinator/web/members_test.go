@@ -83,7 +83,7 @@ func TestDashboardEnforcesRoles(t *testing.T) {
 	guest("GET", "/api/sweeps/shapes", "", 200, "shapes")
 	guest("GET", "/api/sweeps/shapes/changes", "", 403, "anna joined as viewer")
 	guest("POST", "/api/sweeps/shapes/resume", "", 403, "anna joined as viewer")
-	guest("POST", "/api/plan", `{"source": ""}`, 403, "requires the role user")
+	guest("POST", "/api/plan", `{"source": ""}`, 403, "requires the role researcher")
 
 	user := browser()
 	user("POST", "/api/login", login(sweeps.RoleUser, "ben"), 200, "ben")

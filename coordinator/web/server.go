@@ -63,29 +63,26 @@ type Server struct {
 	shutdown   shutdownState
 }
 
-// New returns a server.
-func New(opt Options) *Server {
-	if opt.Log == nil {
-		opt.Log = slog.New(slog.DiscardHandler)
-	}
-	s := &Server{opt: opt, shutdown: shutdownState{signal: make(chan struct{})}}
-	mux := http.NewServeMux()
-	const viewer, user, admin = sweeps.RoleViewer, sweeps.RoleUser, sweeps.RoleAdmin
-	for _, route := range []struct {
-		pattern string
-		role    sweeps.Role // the lowest role that may send the request
-		handler handler
-	}{
+// route is a call of the API.
+type route struct {
+	pattern string
+	role    sweeps.Role // the lowest role that may send the request; the coordinator decides whose sweeps it may change
+	handler handler
+}
+
+func (s *Server) routes() []route {
+	const viewer, researcher, admin = sweeps.RoleViewer, sweeps.RoleResearcher, sweeps.RoleAdmin
+	return []route{
 		{"GET /api/alive", viewer, s.serveStatus},
 		{"GET /api/home", viewer, s.serveHomePage},
 		{"GET /api/sweeps", viewer, s.serveSweepList},
-		{"POST /api/sweeps", user, s.handleSubmit},
-		{planRoute, user, s.handlePlan},
+		{"POST /api/sweeps", researcher, s.handleSubmit},
+		{planRoute, researcher, s.handlePlan},
 		{"GET /api/sweeps/{sweep}", viewer, s.serveSweepDetails},
-		{removeRoute, user, s.handleRemoveSweep},
-		{"POST /api/sweeps/{sweep}/{action}", user, s.handleSweepAction},
-		{"POST /api/sweeps/{sweep}/edit", user, s.handleEdit},
-		{tagRoute, user, s.handleTag},
+		{removeRoute, researcher, s.handleRemoveSweep},
+		{"POST /api/sweeps/{sweep}/{action}", researcher, s.handleSweepAction},
+		{"POST /api/sweeps/{sweep}/edit", researcher, s.handleEdit},
+		{tagRoute, researcher, s.handleTag},
 		{"GET /api/sweeps/{sweep}/trials", viewer, s.serveTrials},
 		{"GET /api/sweeps/{sweep}/trials/{index}", viewer, s.serveTrialDetails},
 		{"GET /api/sweeps/{sweep}/columns", viewer, s.serveColumns},
@@ -93,7 +90,7 @@ func New(opt Options) *Server {
 		{"GET /api/sweeps/{sweep}/curves", viewer, s.serveCurves},
 		{"GET /api/sweeps/{sweep}/means", viewer, s.serveMeanCurves},
 		{"GET /api/sweeps/{sweep}/answer", viewer, s.serveConclusion},
-		{"GET /api/sweeps/{sweep}/changes", user, s.serveSweepDifferences},
+		{"GET /api/sweeps/{sweep}/changes", researcher, s.serveSweepDifferences},
 		{"GET /api/sweeps/{sweep}/best", viewer, s.serveWinners},
 		{"GET /api/sweeps/{sweep}/models/{index}", viewer, s.serveModelInfo},
 		{"GET /api/sweeps/{sweep}/models/{index}/archive", viewer, s.serveModelArchive},
@@ -107,7 +104,17 @@ func New(opt Options) *Server {
 		{"GET /api/events", viewer, s.serveEvents},
 		{"DELETE /api/login", viewer, s.handleLogout},
 		{"GET /metrics", anyAccount, s.servePrometheusMetrics},
-	} {
+	}
+}
+
+// New returns a server.
+func New(opt Options) *Server {
+	if opt.Log == nil {
+		opt.Log = slog.New(slog.DiscardHandler)
+	}
+	s := &Server{opt: opt, shutdown: shutdownState{signal: make(chan struct{})}}
+	mux := http.NewServeMux()
+	for _, route := range s.routes() {
 		mux.Handle(route.pattern, s.requireRole(route.role, s.withCoordinator(route.handler)))
 	}
 	mux.HandleFunc("POST /api/login", s.handleLogin)

@@ -286,7 +286,6 @@ var notProvoked = map[string]string{
 	"start it with `swath up --on":        "needs SSH; test/journeys follows it",
 	"to train on this machine instead":    "needs Slurm; test/journeys follows it",
 	"lists the other schedulers":          "only prints help",
-	"and join with that token":            "another user runs it; TestARefusalNamesTheRole follows it",
 	"ask an admin for the link":           "another user runs it; TestMemberDashboardAddresses follows it",
 	"finish it here with":                 "needs SSH; test/journeys follows it",
 	"`swath login %":                      "needs SSH; test/journeys follows it",

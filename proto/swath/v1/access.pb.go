@@ -231,7 +231,7 @@ func (x *RenewResponse) GetCertificate() []byte {
 // CreateTokenRequest describes the token, and the members that join with it.
 type CreateTokenRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Role          string                 `protobuf:"bytes,1,opt,name=role,proto3" json:"role,omitempty"`        // worker, viewer, user or admin
+	Role          string                 `protobuf:"bytes,1,opt,name=role,proto3" json:"role,omitempty"`        // worker, viewer, researcher, user or admin
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`        // name of the member; empty: each member chooses its name
 	Seconds       int64                  `protobuf:"varint,3,opt,name=seconds,proto3" json:"seconds,omitempty"` // until the token expires
 	Uses          int64                  `protobuf:"varint,4,opt,name=uses,proto3" json:"uses,omitempty"`       // how often the token can be used; 0 for any number
