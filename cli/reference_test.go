@@ -133,7 +133,9 @@ func (p *page) commands() {
 		"  another user's sweep, and a note names the owner.\n" +
 		"- If your sweep was renamed because another user had its name, that name still means the other user's sweep, and a note says so.\n" +
 		"  A change by that name is refused, even with `--yes`: use the sweep's ID.\n" +
-		"- `ls`, `pause`, `resume`, `cancel` and `rm` accept several names, and patterns such as `'vit-*'`.\n" +
+		"- `ls`, `pause`, `resume`, `cancel`, `clean` and `rm` accept several names, patterns such as `'vit-*'`, and `--by USER`.\n" +
+		"  A change asks at most once, with a table of all sweeps and their owners. In a change, a researcher's patterns match only its\n" +
+		"  own sweeps, while those of other roles match everybody's.\n" +
 		"- Results go to standard output, and everything else to standard error. For JSON output, see [Scripts and coding agents](scripting.md).\n" +
 		"- If no coordinator is running, commands read and change the swath home directory directly. `rerun` and `resume` then run the\n" +
 		"  sweep to its end, as `run` does.")

@@ -16,13 +16,14 @@ type App struct {
 	Version        string    // of this binary
 	Command        string    // the last word of the command's name
 	StartTime      time.Time // when the command started
-	Yes            bool      // --yes was given, or the user has confirmed the command
+	Yes            bool      // --yes was given
 	JSON           bool      // --json was given
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
 	ConnFlags      string      // the flags that hints need in order to reach the same coordinator or home
 	LastFile       SweepSource // the sweep file that was read last
 
+	consent  consent
 	warnings messageQueue
 	workers  atomic.Int32 // the number of workers that run in this process
 }

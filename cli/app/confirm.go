@@ -2,10 +2,13 @@ package app
 
 import (
 	"bufio"
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -13,6 +16,8 @@ import (
 
 	"swath/cli/console"
 	"swath/cli/home"
+	"swath/proto/wire"
+	"swath/results/tabular"
 	"swath/sweeps"
 )
 
@@ -21,13 +26,48 @@ func (a *App) AddYesFlag(f *pflag.FlagSet) {
 	f.BoolVarP(&a.Yes, "yes", "y", false, "do not ask for confirmation, even for another user's sweep")
 }
 
-// ConfirmChange asks for confirmation before a command changes another user's sweep, unless the command is already
-// confirmed. ownership names the sweep and its owner. It is called whenever the coordinator reports such a sweep.
+// consent is what the user has permitted so far.
+type consent struct {
+	coversCommand bool     // a question has named all that the command does
+	ownerships    []string // of the single sweeps that were confirmed
+}
+
+// ConfirmChange asks for confirmation before a command changes another user's sweep. With --yes, it only names the owner. ownership names
+// the sweep and its owner. It is called whenever the coordinator reports such a sweep, and the answer applies to that sweep alone.
 func (a *App) ConfirmChange(ownership error) error {
+	text := console.ErrorLine(ownership)
+	if a.consent.coversCommand || slices.Contains(a.consent.ownerships, text) {
+		return nil
+	}
+	if a.Yes {
+		a.Note("note: %s", text)
+	} else if err := a.ask(fmt.Sprintf("%s: %s it?", text, a.Command), "nothing was changed"); err != nil {
+		return err
+	}
+	a.consent.ownerships = append(a.consent.ownerships, text)
+	return nil
+}
+
+// ConfirmSweeps shows a table of all sweeps that the command changes, and asks once, unless --yes was given. effects has a text for each
+// sweep, and head is the head of their column.
+func (a *App) ConfirmSweeps(list []*sweeps.SweepStatus, head string, effects []string, question, otherwise string) error {
 	if a.Yes {
 		return nil
 	}
-	return a.Confirm(fmt.Sprintf("%s: %s it?", console.ErrorLine(ownership), a.Command), "nothing was changed")
+	var rows [][]string
+	for i, st := range list {
+		rows = append(rows, Cells(st.Name, cmp.Or(st.By, "-"), effects[i]))
+	}
+	// The table has no width limit, because it must not lose an owner.
+	if err := tabular.Write(a.Stderr, tabular.Columns([]string{"NAME", "BY", head}, rows), 0); err != nil {
+		return err
+	}
+	return a.Confirm(question, otherwise)
+}
+
+// WithoutConfirmation returns a context for calls that change nothing, but whose sweep's owner the coordinator checks all the same.
+func WithoutConfirmation(ctx context.Context) context.Context {
+	return wire.WithConfirmation(ctx, func(error) error { return nil })
 }
 
 // OtherOwnerSuffix names the owner of a sweep, or returns "" if the sweep belongs to the current user.
@@ -44,8 +84,15 @@ func (a *App) CanPrompt() bool {
 	return isFile && term.IsTerminal(int(f.Fd()))
 }
 
-// Confirm asks the user to confirm the command, and needs a terminal for that. otherwise is the error if the answer is no.
+// Confirm asks the user to confirm the whole command, and needs a terminal for that. No further question follows, so this one must name all
+// that the command changes. otherwise is the error if the answer is no.
 func (a *App) Confirm(question, otherwise string) error {
+	err := a.ask(question, otherwise)
+	a.consent.coversCommand = err == nil
+	return err
+}
+
+func (a *App) ask(question, otherwise string) error {
 	if !a.CanPrompt() {
 		return fmt.Errorf("%s: %s There is no terminal to ask for confirmation\nhint: confirm with --yes", a.Command, question)
 	}
@@ -55,7 +102,6 @@ func (a *App) Confirm(question, otherwise string) error {
 	}
 	switch strings.ToLower(answer) {
 	case "y", "yes":
-		a.Yes = true
 		return nil
 	}
 	return errors.New(otherwise)

@@ -48,8 +48,8 @@ func SweepsNamed(ctx context.Context, cl *home.Client, names []string) (list []*
 	known := map[sweeps.SweepID]bool{}
 	for _, name := range names {
 		ids := []string{name}
-		if isPattern(name) {
-			found, err := sweepsMatching(ctx, cl, name)
+		if IsPattern(name) {
+			found, err := SweepsMatching(ctx, cl, name)
 			if err != nil {
 				return nil, err
 			}
@@ -72,30 +72,8 @@ func SweepsNamed(ctx context.Context, cl *home.Client, names []string) (list []*
 	return list, nil
 }
 
-// SweepsSkippingUnended is like [SweepsNamed], but skips and reports the sweeps that only match a pattern and have not ended.
-func (a *Runner) SweepsSkippingUnended(ctx context.Context, cl *home.Client, names []string) ([]*sweeps.SweepStatus, error) {
-	all, err := SweepsNamed(ctx, cl, names)
-	if err != nil {
-		return nil, err
-	}
-	named, err := SweepsNamed(ctx, cl, slices.DeleteFunc(slices.Clone(names), isPattern))
-	if err != nil {
-		return nil, err
-	}
-	var list []*sweeps.SweepStatus
-	for _, st := range all {
-		isNamed := slices.ContainsFunc(named, func(other *sweeps.SweepStatus) bool { return other.ID == st.ID })
-		if isNamed || st.State.Terminal() {
-			list = append(list, st)
-		} else {
-			a.Note("note: skipping %s, which has not ended", st.Name)
-		}
-	}
-	return list, nil
-}
-
-// sweepsMatching returns the sweeps whose names match a pattern, the oldest first. There is at least one.
-func sweepsMatching(ctx context.Context, cl *home.Client, pattern string) (found []*sweeps.SweepStatus, err error) {
+// SweepsMatching returns the sweeps whose names match a pattern, the oldest first. There is at least one.
+func SweepsMatching(ctx context.Context, cl *home.Client, pattern string) (found []*sweeps.SweepStatus, err error) {
 	all, err := cl.Sweeps(ctx)
 	if err != nil {
 		return nil, err
@@ -115,40 +93,8 @@ func sweepsMatching(ctx context.Context, cl *home.Client, pattern string) (found
 	return found, nil
 }
 
-// ForEachSweep calls do for each named sweep. It skips sweeps that only match a pattern if appliesTo returns false for
-// them.
-func (a *Runner) ForEachSweep(ctx context.Context, names []string, appliesTo func(*sweeps.Sweep) bool, do func(sweep string) error) error {
-	for _, name := range names {
-		if !isPattern(name) {
-			if err := do(name); err != nil {
-				return err
-			}
-			continue
-		}
-		cl, err := a.Config.Connect(ctx, home.ToRead)
-		if err != nil {
-			return err
-		}
-		found, err := sweepsMatching(ctx, cl, name)
-		cl.Close()
-		if err != nil {
-			return err
-		}
-		n := len(found)
-		found = slices.DeleteFunc(found, func(st *sweeps.SweepStatus) bool { return !appliesTo(st.Sweep) })
-		if len(found) == 0 {
-			a.Note("none of the %d sweeps that match %s is left to %s", n, name, a.Command)
-		}
-		for _, st := range found {
-			if err := do(string(st.ID)); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-func isPattern(name string) bool { return strings.ContainsAny(name, "*?[") }
+// IsPattern reports whether an argument is a pattern of names.
+func IsPattern(name string) bool { return strings.ContainsAny(name, "*?[") }
 
 // String names the sweeps.
 func (s *SweepSet) String() string {

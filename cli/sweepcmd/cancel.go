@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"swath/cli/app"
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/results/apijson"
@@ -22,13 +21,13 @@ func (a *commands) cancelCommand() *cobra.Command {
 		Long: `Cancel sweeps: stop their running trials, and start no new ones. Recorded results are kept, and swath resume continues
 a cancelled sweep. Cancelling a sweep that has ended has no effect. The command also works when no coordinator is running.`,
 		Example: `  swath cancel quickstart
-  swath cancel 'vit-*'`,
-		Args: app.SweepArgs,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.query.ForEachSweep(cmd.Context(), args, func(sw *sweeps.Sweep) bool { return !sw.State.Terminal() && sw.State != sweeps.SweepCancelling },
-				func(sweep string) error { return a.cancel(cmd.Context(), sweep) })
-		},
+  swath cancel 'vit-*'
+  swath cancel --by anna`,
 	}
+	runOnSelection(cmd, func(ctx context.Context, selected *selection) error {
+		return a.forEachSweep(ctx, selected, func(sw *sweeps.Sweep) bool { return !sw.State.Terminal() && sw.State != sweeps.SweepCancelling },
+			func(sweep string) error { return a.cancel(ctx, sweep) })
+	})
 	a.AddYesFlag(cmd.Flags())
 	a.AddJSONFlag(cmd.Flags(), "print each sweep as a line of JSON")
 	return cmd

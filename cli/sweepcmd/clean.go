@@ -12,6 +12,7 @@ import (
 	"swath/cli/app"
 	"swath/cli/console"
 	"swath/cli/home"
+	"swath/internal/bytesize"
 	"swath/sweeps"
 	"swath/worker"
 	"swath/worker/upload"
@@ -29,14 +30,13 @@ A pattern skips the sweeps that have not ended. If you name an interrupted sweep
 Checkpoints that another sweep needs stay. A worker that is offline deletes its files when it next connects.`,
 		Example: `  swath clean quickstart --checkpoints
   swath clean 'vit-*' --checkpoints --artifacts --dry-run`,
-		Args: app.SweepArgs,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if !what.Checkpoints && !what.Artifacts {
-				return errors.New("specify what to delete\nhint: add --checkpoints, --artifacts or both")
-			}
-			return a.clean(cmd.Context(), args, what)
-		},
 	}
+	runOnSelection(cmd, func(ctx context.Context, selected *selection) error {
+		if !what.Checkpoints && !what.Artifacts {
+			return errors.New("specify what to delete\nhint: add --checkpoints, --artifacts or both")
+		}
+		return a.clean(ctx, selected, what)
+	})
 	cmd.Flags().BoolVar(&what.Checkpoints, "checkpoints", false, "delete the checkpoints, including the best model")
 	cmd.Flags().BoolVar(&what.Artifacts, "artifacts", false, "delete the artifacts")
 	cmd.Flags().BoolVar(&what.DryRun, "dry-run", false, "show how much space would be freed, and delete nothing")
@@ -54,29 +54,38 @@ type jsonCleaned struct {
 	DryRun      bool           `json:"dry_run"`
 }
 
-func (a *commands) clean(ctx context.Context, names []string, request sweeps.CleanRequest) error {
+func newJSONCleaned(st *sweeps.SweepStatus, size sweeps.CleanResult, request sweeps.CleanRequest) jsonCleaned {
+	return jsonCleaned{st.ID, st.Name, size.Checkpoints + size.UnsentBytes, size.Artifacts, request.DryRun}
+}
+
+func (a *commands) clean(ctx context.Context, selected *selection, request sweeps.CleanRequest) error {
 	cl, err := a.Config.Connect(ctx, home.ToMaintain)
 	if err != nil {
 		return err
 	}
 	defer cl.Close()
-	list, err := a.query.SweepsSkippingUnended(ctx, cl, names)
+	list, skipped, err := a.selectSweeps(ctx, cl, selected, func(sw *sweeps.Sweep) bool { return sw.State.Terminal() })
+	for _, st := range skipped {
+		a.Note("note: skipping %s, which has not ended", st.Name)
+	}
 	if err != nil || len(list) == 0 {
 		return err
 	}
-	interrupted, err := interruptedSweeps(cl, list, names)
+	interrupted, err := interruptedSweeps(cl, list, selected.names)
 	if err != nil {
 		return err
 	}
 	preview := request
 	preview.DryRun = true
-	var parts []string
+	var sizes []sweeps.CleanResult
+	var losses []string
 	for _, st := range list { // all are checked before anything is deleted
-		size, err := cl.Clean(ctx, string(st.ID), preview)
+		size, err := cl.Clean(app.WithoutConfirmation(ctx), string(st.ID), preview)
 		if err != nil {
 			return err
 		}
-		parts = append(parts, fmt.Sprintf("%s of %s%s", describeCleaned(request, size), st.Name, app.OtherOwnerSuffix(cl, st)))
+		sizes = append(sizes, size)
+		losses = append(losses, describeCleaned(request, size))
 		if !st.State.Terminal() {
 			a.Warn("%s is interrupted; cleaning cancels it, and includes the files of its unfinished trials", st.Name)
 		}
@@ -84,15 +93,15 @@ func (a *commands) clean(ctx context.Context, names []string, request sweeps.Cle
 			a.Warn("the files of %s are also those of the results that %s reused", st.Name, strings.Join(size.ReusedBy, ", "))
 		}
 	}
-	if !a.Yes && !request.DryRun {
-		if err := a.Confirm("delete "+strings.Join(parts, ", and ")+" permanently?", "nothing was deleted"); err != nil {
-			return err
-		}
+	if request.DryRun {
+		return a.printDryRun(cl, list, sizes, request)
 	}
-	if !request.DryRun {
-		if err := a.cancelInterrupted(ctx, cl, interrupted); err != nil {
-			return err
-		}
+	question := "delete these files of " + describeSweeps(cl, list) + " permanently?"
+	if err := a.ConfirmSweeps(list, "TO DELETE", losses, question, "nothing was deleted"); err != nil {
+		return err
+	}
+	if err := a.cancelInterrupted(ctx, cl, interrupted); err != nil {
+		return err
 	}
 	for _, st := range list {
 		if err := a.cleanSweep(ctx, cl, st, request); err != nil {
@@ -102,25 +111,42 @@ func (a *commands) clean(ctx context.Context, names []string, request sweeps.Cle
 	return nil
 }
 
+// printDryRun prints what clean would delete of each sweep. The text omits sweeps with nothing to delete, and ends with the total.
+func (a *commands) printDryRun(cl *home.Client, list []*sweeps.SweepStatus, sizes []sweeps.CleanResult, request sweeps.CleanRequest) error {
+	var total int64
+	for i, st := range list {
+		cleaned := newJSONCleaned(st, sizes[i], request)
+		freed := cleaned.Checkpoints + cleaned.Artifacts
+		total += freed
+		if a.JSON {
+			if err := a.PrintJSON(cleaned); err != nil {
+				return err
+			}
+		} else if freed > 0 {
+			fmt.Fprintf(a.Stdout, "%s%s: would delete %s\n", st.Name, app.OtherOwnerSuffix(cl, st), describeCleaned(request, sizes[i]))
+		}
+	}
+	if !a.JSON {
+		fmt.Fprintf(a.Stdout, "total: %s\n", bytesize.Format(total))
+	}
+	return nil
+}
+
 func (a *commands) cleanSweep(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, request sweeps.CleanRequest) error {
 	size, err := cl.Clean(ctx, string(st.ID), request)
 	if err != nil {
 		return err
 	}
-	action := "would delete"
-	if !request.DryRun {
-		action = "deleted"
-		if err := a.deleteLocalWorkerFiles(st.ID, request); err != nil {
-			return fmt.Errorf("delete the workers' copies of the files of %s in %s: %w", st.Name, a.Config.Home, err)
-		}
+	if err := a.deleteLocalWorkerFiles(st.ID, request); err != nil {
+		return fmt.Errorf("delete the workers' copies of the files of %s in %s: %w", st.Name, a.Config.Home, err)
 	}
-	if size.UnsentBytes > 0 && !request.DryRun {
+	if size.UnsentBytes > 0 {
 		a.Note("%s of these checkpoints were only on workers; a worker that is offline deletes them when it next connects", console.ByteSize(size.UnsentBytes))
 	}
 	if a.JSON {
-		return a.PrintJSON(jsonCleaned{st.ID, st.Name, size.Checkpoints + size.UnsentBytes, size.Artifacts, request.DryRun})
+		return a.PrintJSON(newJSONCleaned(st, size, request))
 	}
-	fmt.Fprintf(a.Stdout, "%s: %s %s\n", st.Name, action, describeCleaned(request, size))
+	fmt.Fprintf(a.Stdout, "%s: deleted %s\n", st.Name, describeCleaned(request, size))
 	return nil
 }
 

@@ -69,7 +69,7 @@ The version column of swath results, and swath explain, show which version of th
 				return a.changeNameOrOwner(cmd.Context(), args[0], sweeps.Edit{Name: opt.name})
 			}
 			if opt.by != "" {
-				return a.query.ForEachSweep(cmd.Context(), args, func(*sweeps.Sweep) bool { return true }, func(sweep string) error {
+				return a.forEachSweep(cmd.Context(), &selection{names: args}, anySweep, func(sweep string) error {
 					return a.changeNameOrOwner(cmd.Context(), sweep, sweeps.Edit{By: opt.by})
 				})
 			}

@@ -7,6 +7,7 @@ import (
 
 	"swath/cli/app"
 	"swath/cli/home"
+	"swath/internal/plural"
 	"swath/results/apijson"
 	"swath/sweeps"
 )
@@ -25,21 +26,20 @@ func (a *commands) pauseCommand() *cobra.Command {
 which frees their slots immediately. They later resume from their last checkpoint, or start over if they have none.`,
 		Example: `  swath pause vit-heads
   swath pause 'vit-*' --now`,
-		Args: app.SweepArgs,
-		RunE: func(cmd *cobra.Command, args []string) error { return a.pause(cmd.Context(), args, opt) },
 	}
+	runOnSelection(cmd, func(ctx context.Context, selected *selection) error { return a.pause(ctx, selected, opt) })
 	cmd.Flags().BoolVar(&opt.now, "now", false, "also interrupt the running trials")
 	a.AddYesFlag(cmd.Flags())
 	a.AddJSONFlag(cmd.Flags(), "print each sweep as a line of JSON")
 	return cmd
 }
 
-// pause pauses the sweeps in args.
-func (a *commands) pause(ctx context.Context, args []string, opt pauseOptions) error {
+// pause pauses the selected sweeps.
+func (a *commands) pause(ctx context.Context, selected *selection, opt pauseOptions) error {
 	pausable := func(sw *sweeps.Sweep) bool {
 		return sw.MayStartTrials() || (opt.now && sw.State == sweeps.SweepPaused)
 	}
-	return a.query.ForEachSweep(ctx, args, pausable, func(sweep string) error {
+	return a.forEachSweep(ctx, selected, pausable, func(sweep string) error {
 		return a.changeSweepState(ctx, sweep, func(cl *home.Client) (*sweeps.SweepStatus, error) {
 			return cl.Pause(ctx, sweep, opt.now)
 		})
@@ -53,25 +53,41 @@ func (a *commands) resumeCommand() *cobra.Command {
 		Annotations: app.LongLivedAnnotation,
 		Long: `Resume a sweep that was interrupted, cancelled or paused, including one that was paused automatically after repeated
 failures. Stopped trials run again, and the remaining trials start. A sweep that was cancelled, or that reached its
-time limit, gets the whole limit again.
+time limit, gets the whole limit again. A pattern resumes only paused sweeps, and names the cancelled and interrupted
+ones that it skips.
 
 If no coordinator is running, this process runs the sweep to its end, like swath run. The flags for slots, resources, disk
 and the dashboard apply only in that case.`,
 		Example: `  swath resume vit-heads
   swath resume 'vit-*'`,
-		Args: app.SweepArgs,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.query.ForEachSweep(cmd.Context(), args, func(sw *sweeps.Sweep) bool { return sw.State == sweeps.SweepPaused }, func(sweep string) error {
-				return a.local.ApplyAndRun(cmd.Context(), sweep, a.JSON, func(ctx context.Context, cl *home.Client) (*sweeps.SweepStatus, error) {
-					return a.resume(ctx, cl, sweep)
-				})
-			})
-		},
 	}
+	runOnSelection(cmd, func(ctx context.Context, selected *selection) error {
+		return a.forEachSweep(ctx, selected, func(sw *sweeps.Sweep) bool { return sw.State == sweeps.SweepPaused }, func(sweep string) error {
+			return a.local.ApplyAndRun(ctx, sweep, a.JSON, func(ctx context.Context, cl *home.Client) (*sweeps.SweepStatus, error) {
+				return a.resume(ctx, cl, sweep)
+			})
+		})
+	})
 	a.local.AddFlags(cmd.Flags())
 	a.AddJSONFlag(cmd.Flags(), "print events as JSON lines")
 	a.AddYesFlag(cmd.Flags())
 	return cmd
+}
+
+// noteResumableByName names the skipped sweeps that resume continues only by name, and reports whether there are any.
+func (a *commands) noteResumableByName(cl *home.Client, skipped []*sweeps.SweepStatus) bool {
+	var names []string
+	for _, st := range skipped {
+		markIfInterrupted(cl, st)
+		if st.State == sweeps.SweepCancelled || st.State == "interrupted" {
+			names = append(names, st.Name)
+		}
+	}
+	if a.Command != "resume" || names == nil {
+		return false
+	}
+	a.Note("note: skipping these cancelled or interrupted sweeps: %s\nhint: to continue one, name it, as in `swath resume %s`", plural.List(names), names[0])
+	return true
 }
 
 func (a *commands) resume(ctx context.Context, cl *home.Client, sweep string) (*sweeps.SweepStatus, error) {

@@ -16,8 +16,8 @@ import (
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/projectbackup"
-	"swath/cli/query"
 	"swath/internal/fileio"
+	"swath/internal/plural"
 	"swath/results/apijson"
 	"swath/sweeps"
 )
@@ -35,37 +35,41 @@ If other sweeps reused its results, delete those first. Workers
 delete their copies of the files too, if necessary when they next connect. swath reuses the freed space; to shrink its files, run
 swath compact. To keep the results, use swath clean.`,
 		Example: `  swath rm quickstart
-  swath rm first-try 'vit-*' --yes`,
-		Args: app.SweepArgs,
-		RunE: func(cmd *cobra.Command, args []string) error { return a.remove(cmd.Context(), args) },
+  swath rm first-try --yes
+  swath rm 'vit-*' --by anna`,
 	}
+	runOnSelection(cmd, a.remove)
 	a.AddYesFlag(cmd.Flags())
 	a.AddJSONFlag(cmd.Flags(), "print each deleted sweep as a line of JSON")
 	return cmd
 }
 
-func (a *commands) remove(ctx context.Context, names []string) error {
+func (a *commands) remove(ctx context.Context, selected *selection) error {
 	cl, err := a.Config.Connect(ctx, home.ToMaintain)
 	if err != nil {
 		return err
 	}
 	defer cl.Close()
 	// All are looked at before any is removed.
-	var ids []sweeps.SweepID
-	var what []string
-	list, err := query.SweepsNamed(ctx, cl, names)
+	list, _, err := a.selectSweeps(ctx, cl, selected, anySweep)
 	if err != nil {
 		return err
 	}
-	interrupted, err := interruptedSweeps(cl, list, names)
+	interrupted, err := interruptedSweeps(cl, list, selected.names)
 	if err != nil {
 		return err
 	}
-	for _, st := range list {
-		ids = append(ids, st.ID)
-		what = append(what, fmt.Sprintf("%s%s (%s trials, created %s)", st.Name, app.OtherOwnerSuffix(cl, st), console.EndedOfTotal(st), st.Created.Local().Format("2006-01-02 15:04")))
+	if err := checkNotReused(ctx, cl, list); err != nil {
+		return err
 	}
-	for _, st := range list {
+	var losses []string
+	for i, listed := range list {
+		st, err := cl.Sweep(ctx, string(listed.ID)) // with its warnings and its file
+		if err != nil {
+			return err
+		}
+		list[i] = st
+		losses = append(losses, fmt.Sprintf("%s trials and all files, created %s", console.EndedOfTotal(st), st.Created.Local().Format("2006-01-02 15:04")))
 		for _, w := range st.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnReplacedFiles }) {
 			a.Note("note: %s: %s, and are deleted with the sweep", st.Name, w.Problem)
 		}
@@ -73,15 +77,14 @@ func (a *commands) remove(ctx context.Context, names []string) error {
 			a.Note("note: %s keeps earlier versions of files that you have changed since (%s), which are deleted with the sweep", st.Name, console.ByteSize(size))
 		}
 	}
-	if !a.Yes {
-		if err := a.Confirm("remove "+strings.Join(what, ", ")+" permanently?", "nothing was removed"); err != nil {
-			return err
-		}
+	if err := a.ConfirmSweeps(list, "TO DELETE", losses, "remove "+describeSweeps(cl, list)+" permanently?", "nothing was removed"); err != nil {
+		return err
 	}
 	if err := a.cancelInterrupted(ctx, cl, interrupted); err != nil {
 		return err
 	}
-	for _, id := range ids {
+	for _, listed := range list {
+		id := listed.ID
 		st, err := cl.Remove(ctx, string(id))
 		if err != nil {
 			return err
@@ -100,6 +103,24 @@ func (a *commands) remove(ctx context.Context, names []string) error {
 	}
 	if err := a.removeSavedFunctions(ctx, cl, list); err != nil {
 		return fmt.Errorf("the sweeps are removed, but not the functions that Python saved for them: %w", err)
+	}
+	return nil
+}
+
+// checkNotReused returns an error if the coordinator would refuse a sweep after it has removed earlier ones of the list.
+func checkNotReused(ctx context.Context, cl *home.Client, list []*sweeps.SweepStatus) error {
+	removed := map[string]bool{}
+	for _, st := range list {
+		preview, err := cl.Clean(app.WithoutConfirmation(ctx), string(st.ID), sweeps.CleanRequest{DryRun: true})
+		if err != nil {
+			return err
+		}
+		remaining := slices.DeleteFunc(preview.ReusedBy, func(name string) bool { return removed[name] })
+		if len(remaining) > 0 {
+			return fmt.Errorf("%w: sweep %q has the metrics and logs of results that %s reused\nhint: remove the sweeps that reused them first",
+				sweeps.ErrConflict, st.Name, plural.List(remaining))
+		}
+		removed[st.Name] = true
 	}
 	return nil
 }

@@ -102,6 +102,10 @@ var hintScenarios = map[string]string{
 	"cancelled sweep": interrupt + `
 		swath cancel s --yes
 		! swath run sweep.yaml`,
+	"cancelled sweep and a pattern": interrupt + `
+		swath cancel s --yes
+		! swath rm --by nobody
+		! swath resume 's*'`,
 	"cancelled sweep with trials that never started": `
 		sed -i.old 's/1, 2/1, 2, 3, 4, 5, 6/' sweep.yaml` + interrupt + `
 		swath cancel s --yes

@@ -55,7 +55,7 @@ func TestAnotherUsersSweep(t *testing.T) {
 		t.Errorf("a name that is taken: %v", err)
 	}
 	// Before she leaves, Anna gives her sweeps to Cleo.
-	do("edit", "of-anna*", "--by", "cleo").Want(t, 2).WantStderr(t, "belongs to anna")
+	do("edit", "of-anna*", "--by", "cleo").Want(t, 2).WantStderr(t, "of-anna of anna, of-anna-ben of ben?")
 	do("edit", "of-anna", "--by", "cleo", "--yes").Want(t, 0).WantStdout(t, "of-anna belongs to cleo")
 	do("pause", "of-anna").Want(t, 2).WantStderr(t, "belongs to cleo")
 	do("log", "of-anna").Want(t, 0).WantStdout(t, "by: cleo")

@@ -21,9 +21,10 @@ func TestRm(t *testing.T) {
 	for _, name := range []string{"first", "second", "third"} {
 		harness.RunInProcess(t, "run", first, "--home", home, "--name", name).Want(t, 0)
 	}
-	harness.RunInProcess(t, append(at, "rm", "first")...).Want(t, 2).WantStderr(t, "--yes")
+	harness.RunInProcess(t, append(at, "rm", "third")...).Want(t, 2).WantStderr(t, "--yes")
 	harness.RunInProcess(t, append(at, "rm", "third", "nobody", "--yes")...).Want(t, 2).WantStderr(t, `no sweep "nobody"`)
-	harness.RunInProcess(t, append(at, "rm", "first", "--yes")...).Want(t, 2).WantStderr(t, "the metrics and logs of results that", `"second"`, `"third"`)
+	harness.RunInProcess(t, append(at, "rm", "first", "--yes")...).Want(t, 2).WantStderr(t, "the metrics and logs of results that second, third reused")
+	harness.RunInProcess(t, append(at, "rm", "third", "first", "--yes")...).Want(t, 2).WantStderr(t, "that second reused") // third stays
 	harness.RunInProcess(t, append(at, "rm", "third", "second", "--yes")...).Want(t, 0).WantStdout(t, "third is removed, with 2 trials", "second is removed")
 	o := harness.RunInProcess(t, append(at, "rm", "first", "--yes", "--json")...).Want(t, 0)
 	var gone struct {

@@ -136,7 +136,7 @@ func TestCleanWithPatternSkipsUnendedSweeps(t *testing.T) {
 	swath("submit", harness.WriteTempFile(t, "s.yaml", patchSweep), "--name", "waits").Want(t, 0)
 
 	const skipped = "skipping waits, which has not ended"
-	swath("clean", "*", "--checkpoints", "--dry-run").Want(t, 0).WantStdout(t, "s: would delete").WantStderr(t, skipped)
+	swath("clean", "*", "--checkpoints", "--dry-run").Want(t, 0).WantStdout(t, "total: ").WantStderr(t, skipped)
 	swath("clean", "*", "--checkpoints", "--yes", "--json").Want(t, 0).WantStdout(t, `"name":"s"`).WantStderr(t, skipped)
 	swath("clean", "w*", "--checkpoints").Want(t, 0).WantStderr(t, skipped)
 	swath("clean", "*", "waits", "--checkpoints", "--yes").Want(t, 2).WantStderr(t, "cancel it first")

@@ -37,6 +37,9 @@ func TestCommandsTakePatterns(t *testing.T) {
 	if o := do("cancel", "vit-?", "gan").Want(t, 0); strings.Contains(o.Out, "vit-2") || !strings.Contains(o.Out, "vit-1 is cancelled") || !strings.Contains(o.Out, "gan is cancelled") {
 		t.Errorf("cancel says\n%s", o.Out)
 	}
+	if o := do("resume", "vit-*").Want(t, 0).WantStderr(t, "cancelled or interrupted sweeps: vit-1, vit-2"); strings.Contains(o.Err, "is left") || o.Out != "" {
+		t.Errorf("resume says\n%s%s", o.Out, o.Err)
+	}
 	do("rm", "vit-*", "--yes").Want(t, 0).WantStdout(t, "vit-1 is removed", "vit-2 is removed")
 	listed("gan")
 	if o := do("cancel", "dcgan-*"); o.Code != 2 || !strings.Contains(o.Err, "no sweep matches dcgan-*") {
