@@ -1,0 +1,60 @@
+//go:build system && linux
+
+package journeys_test
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// groupSweep has trials that take until the file go is on the worker.
+const groupSweep = `name: lr
+method: grid
+metric: {name: loss}
+parameters: {x: {values: [VALUES]}}
+env: {HF_TOKEN: hf_planted}
+command: [sh, -c, 'until test $0 -lt 5 -o -e ~/go; do sleep 0.1; done; echo loss=$0', '${x}']
+`
+
+// Two researchers share a coordinator as in the guide to a shared server. They use one name and one path, and then one of them leaves.
+func TestAGroupSharesACoordinator(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, "server", "gpu1", "desk")
+	anna, server, worker, ben := l.laptop, l.servers[0], l.servers[1], l.servers[2]
+	for _, m := range l.servers {
+		m.install(firstVersion)
+	}
+	tokenIn := regexp.MustCompile(`7420/(\S+)`)
+	join := server.start("swath coordinator --listen 0.0.0.0:7420").AwaitStdout(`(swath worker --join \S+)`)
+	worker.start("swath worker --slots 1 --join server:7420/" + tokenIn.FindStringSubmatch(join)[1]).AwaitStdout(`worker \S+ ready`)
+	for name, m := range map[string]*machine{"anna": anna, "ben": ben} {
+		token := server.ok("swath token create --role researcher --uses 1 --name " + name).Out
+		m.ok("swath login server:7420/" + tokenIn.FindStringSubmatch(token)[1])
+	}
+	submit := func(m *machine, values string) {
+		m.ok("cat >lr.yaml <<'END'\n" + strings.Replace(groupSweep, "VALUES", values, 1) + "END\nswath submit lr.yaml")
+	}
+	submit(anna, "1, 2")
+	anna.ok("swath watch lr")
+	submit(ben, "3, 5")
+
+	// Ben's name, file and patterns never reach Anna's sweep unnoticed.
+	ben.await("swath results lr-ben | grep -q finished")
+	ben.ok("swath best lr").WantStdout(t, "x: 1").WantStderr(t, "anna", "lr-ben")
+	ben.ok("swath best lr.yaml").WantStdout(t, "x: 3")
+	if o := ben.ok("swath explain lr/0"); strings.Contains(o.Out, "hf_planted") {
+		t.Errorf("Ben reads Anna's secret:\n%s", o.Out)
+	}
+	ben.ok("! swath rm lr --yes")
+	ben.ok("swath pause 'l*'").WantStderr(t, "skipped")
+	ben.ok("swath resume 'l*'")
+
+	// Ben leaves, and Anna gets his sweep.
+	if o := server.ok("swath token revoke ben"); !strings.Contains(o.Out+o.Err, "lr-ben") {
+		t.Errorf("his running sweep is not named:\n%s", o.Transcript())
+	}
+	server.ok("swath cancel '*' --by ben --yes && swath edit lr-ben --by anna --yes")
+	anna.ok("swath rm lr-ben --yes")
+	anna.ok("swath best lr").WantStdout(t, "x: 1")
+}
