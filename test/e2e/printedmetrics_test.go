@@ -93,7 +93,7 @@ func TestTheSweepRemembersWhichLinesCount(t *testing.T) {
 func TestAReportSettlesTheReading(t *testing.T) {
 	t.Parallel()
 	const script = `echo "acc=0.9$1"; [ $1 = 2 ] || echo '{"acc": 0.5}' >>"$SWATH_REPORT"`
-	run, swath := scripted(t, script, accOfTwo)
+	run, swath := scripted(t, script, accOfTwo+"max_concurrent_trials: 1\n") // a prefetched trial may end before the first one's report counts
 	run.WantStdout(t, "best trial: 0", "acc 0.5").WantStderr(t, "trial 1: it only printed the objective", "swath rerun s/1")
 	swath("reread", "s").Want(t, 0)
 	swath("best", "s").Want(t, 0).WantStdout(t, "s/0: acc 0.5")
