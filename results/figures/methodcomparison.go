@@ -21,6 +21,7 @@ type Methods struct {
 	data   Data
 	legend string                 // the names of the compared parameters: "optimizer"
 	labels []string               // of each method: "adam"
+	values []any                  // of each method, if one parameter is compared
 	parts  []*analysis.Conclusion // the summary of each method's trials
 }
 
@@ -54,6 +55,9 @@ func (d Data) Methods() (list []Methods) {
 		}
 		m := &list[len(list)-1]
 		m.labels = append(m.labels, t.Rows[i].Method)
+		if len(t.ComparedParams) == 1 {
+			m.values = append(m.values, t.Rows[i].Values[m.legend])
+		}
 		m.parts = append(m.parts, answer.Parts[i])
 	}
 	return list
@@ -96,7 +100,7 @@ func (m Methods) Sensitivity(param string) Figure {
 	const maxDots, ranges = 300, 8
 	d := m.data
 	axis, positionOf := d.paramAxis(param)
-	f := plot.Figure{X: axis, Y: plot.Axis{Label: d.Metric}, Legend: m.legend, Ordered: m.areNumeric()}
+	f := plot.Figure{X: axis, Y: plot.Axis{Label: d.Metric}, Legend: m.legend}
 
 	// Only the best result of each bin is on the line. With few values, each is its own bin.
 	values := d.distinctValues(param)
@@ -115,7 +119,7 @@ func (m Methods) Sensitivity(param string) Figure {
 	var dots []plot.Series
 	var yValues []float64
 	for i, part := range m.parts {
-		methodDots := plot.Series{Hue: i + 1, Style: i}
+		methodDots := plot.Series{Hue: m.hue(&f, i), Style: i}
 		bestInBin := map[float64]plot.Point{}
 		for _, t := range part.TriedConfigurations() {
 			v, has := t.Params.Get(param)
@@ -129,7 +133,7 @@ func (m Methods) Sensitivity(param string) Figure {
 			methodDots.Points = append(methodDots.Points, p)
 			yValues = append(yValues, p.Y)
 		}
-		line := plot.Series{Label: m.labels[i], Hue: i + 1, Style: i, Line: len(axis.Names) == 0, Dots: true}
+		line := plot.Series{Label: m.labels[i], Hue: m.hue(&f, i), Style: i, Line: len(axis.Names) == 0, Dots: true}
 		for _, p := range bestInBin {
 			line.Points = append(line.Points, p)
 		}
@@ -167,11 +171,11 @@ func binIndex(x, low, high, bins float64, logScale bool) float64 {
 // needs more trials. The order of a grid or an import means nothing, so their lines are averages over all orders.
 func (m Methods) TuningCurves() Figure {
 	d := m.data
-	f := plot.Figure{X: plot.Axis{Label: "configurations tried", IntegerTicks: true}, Y: plot.Axis{Label: d.Metric}, Legend: m.legend, Ordered: m.areNumeric()}
+	f := plot.Figure{X: plot.Axis{Label: "configurations tried", IntegerTicks: true}, Y: plot.Axis{Label: d.Metric}, Legend: m.legend}
 	unordered := d.File.Method == spec.Grid || d.File.Trainer == spec.ImportedTrainer
 	var yValues []float64
 	for i, part := range m.parts {
-		line := plot.Series{Label: m.labels[i], Hue: i + 1, Style: i, Line: true}
+		line := plot.Series{Label: m.labels[i], Hue: m.hue(&f, i), Style: i, Line: true}
 		if unordered {
 			line.Points = expectedBestCurve(part)
 		} else {
@@ -242,9 +246,12 @@ func expectedBestCurve(part *analysis.Conclusion) (points []plot.Point) {
 	return points
 }
 
-// areNumeric reports whether the compared values are numbers, such as model sizes.
-func (m Methods) areNumeric() bool {
-	return len(m.data.distinctValues(m.legend)) > 0 && m.data.NonNumericValueCount(m.legend) == 0
+// hue returns the hue of method i in f.
+func (m Methods) hue(f *plot.Figure, i int) int {
+	if m.values == nil {
+		return i + 1
+	}
+	return m.data.hueOf(f, m.legend, m.values[i])
 }
 
 func (m Methods) problemSuffix() string {

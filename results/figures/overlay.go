@@ -34,7 +34,7 @@ func Overlay(parts []Part) Figure {
 			continue
 		}
 		if i == 0 {
-			out = plot.Figure{X: f.X, Y: f.Y, Legend: f.Legend}
+			out = plot.Figure{X: f.X, Y: f.Y, Legend: f.Legend, Ordered: f.Ordered, HueCount: f.HueCount}
 		}
 		if f.X.Label == sweeps.UnitEpoch && hasSteps { // epochs are steps too, but steps are no epochs
 			out.X.Label = sweeps.UnitStep
@@ -51,7 +51,7 @@ func Overlay(parts []Part) Figure {
 		for j, s := range f.Series {
 			label := cmp.Or(lines[cmp.Or(s.Hue, j+1)], part.Name)
 			if hues[label] == 0 {
-				hues[label] = len(hues) + 1
+				hues[label] = unusedHue(&out, s.Hue)
 			}
 			s.Hue, s.Style = hues[label], i
 			if s.Label != "" || (len(lines) == 1 && s.Line) {
@@ -69,6 +69,22 @@ func Overlay(parts []Part) Figure {
 		unit = out.X.Label
 	}
 	return Figure{out, joinCaptions(captions, byUnit(unit))}
+}
+
+// unusedHue returns the hue for a new label in f. A value keeps the hue that it has in other figures, unless a value of another sweep
+// has taken it.
+func unusedHue(f *plot.Figure, own int) int {
+	last := f.HueCount
+	isFree := 0 < own && own <= f.HueCount
+	for _, s := range f.Series {
+		last = max(last, s.Hue)
+		isFree = isFree && s.Hue != own
+	}
+	if isFree {
+		return own
+	}
+	f.Ordered, f.HueCount = false, 0
+	return last + 1
 }
 
 // joinCaptions makes one caption of several. Captions of curves that differ only in the metric become one sentence. by follows

@@ -20,6 +20,8 @@ type Figure struct {
 	// labels ascend from the first series to the last.
 	Legend  string
 	Ordered bool
+	// HueCount is set if the hues stand for that many values. A hue then has the same color whichever others the figure lacks.
+	HueCount int
 }
 
 // Axis describes one of the axes.

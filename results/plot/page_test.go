@@ -336,3 +336,14 @@ func TestNoisyLineHasFewPoints(t *testing.T) {
 		t.Errorf("%d points remain, want 2 to 4 for each of %d points of width", got, width)
 	}
 }
+
+func TestAMissingValueChangesNoColor(t *testing.T) {
+	for _, ordered := range []bool{false, true} {
+		all := Figure{Ordered: ordered, HueCount: 3, Series: []Series{{Hue: 1}, {Hue: 2}, {Hue: 3}}}
+		some := all
+		some.Series = all.Series[1:]
+		if got, want := some.seriesColor(0), all.seriesColor(1); got != want {
+			t.Errorf("ordered: %v: the color is %v, want %v", ordered, got, want)
+		}
+	}
+}
