@@ -99,6 +99,8 @@ type WorkerStatus struct {
 	Running            int       // how many trials run on it, without those that are queued there
 	Trouble            string    // the worker's main problem, in one short line; empty if it has none
 	Lost               time.Time // when it was lost; zero except in the list of lost workers
+	// RunningByUser splits Running by the owners of the sweeps. It is not sent to clients.
+	RunningByUser map[string]int
 }
 
 // RereadResult is the result of reading the kept output of a sweep's trials again.

@@ -97,6 +97,17 @@ func (s *State) isGPUOutOfService(w *worker, g sweeps.GPU) bool {
 	return describeFault(s.faults, w, d, "") != "" || slices.ContainsFunc(s.sweepOrder, func(sw *sweep) bool { return sw.hasFault(d) })
 }
 
+// countRunningByUser counts the trials that run on a worker, without the queued ones and those whose owner is unknown.
+func (s *State) countRunningByUser(w *worker) map[string]int {
+	counts := map[string]int{}
+	for key, t := range w.running {
+		if owner := s.sweeps[key.Sweep].By; owner != "" && !w.isQueued(t) {
+			counts[owner]++
+		}
+	}
+	return counts
+}
+
 // Workers lists the workers, by name.
 func (s *State) Workers() []sweeps.WorkerStatus {
 	list := make([]sweeps.WorkerStatus, 0, len(s.workers))
@@ -109,7 +120,7 @@ func (s *State) Workers() []sweeps.WorkerStatus {
 		}
 		list = append(list, sweeps.WorkerStatus{
 			Worker: s.workerWithGPUFaults(w), Connected: w.connected, Leaving: w.leaving, NoTrials: cmp.Or(w.unschedulableReason, w.cordonReason), Running: w.activeTrialCount(),
-			Exclusions: exclusions, Trouble: s.describeTrouble(w),
+			Exclusions: exclusions, Trouble: s.describeTrouble(w), RunningByUser: s.countRunningByUser(w),
 		})
 	}
 	slices.SortFunc(list, func(a, b sweeps.WorkerStatus) int {

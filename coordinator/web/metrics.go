@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"swath/coordinator"
-	"swath/results/apijson"
 )
 
 // servePrometheusMetrics answers Prometheus, in its text format.
@@ -36,7 +35,7 @@ func (s *Server) servePrometheusMetrics(w http.ResponseWriter, r *http.Request, 
 	}
 
 	e.writeGaugeHeader("swath_workers", "Workers by state.")
-	countByState(h.Workers, func(w apijson.Worker) string { return w.State }, func(state string, n int) { e.writeSample("swath_workers", float64(n), "state", state) })
+	countByState(h.Workers, func(w workerSummary) string { return w.State }, func(state string, n int) { e.writeSample("swath_workers", float64(n), "state", state) })
 	var slots, busy, gpus int
 	for _, w := range h.Workers {
 		if w.State != "away" {

@@ -22,8 +22,14 @@ type homePage struct {
 	WorkDir     string           `json:"work_dir"`
 	Running     bool             `json:"running"` // whether a coordinator runs: without one, the records are read-only
 	Sweeps      []sweepSummary   `json:"sweeps"`
-	Workers     []apijson.Worker `json:"workers"`
+	Workers     []workerSummary  `json:"workers"`
 	LostWorkers []apijson.Worker `json:"lost_workers,omitempty"`
+}
+
+// workerSummary is a worker in a list.
+type workerSummary struct {
+	apijson.Worker
+	RunningByUser map[string]int `json:"running_by,omitempty"`
 }
 
 // sweepSummary is a sweep in a list.
@@ -110,11 +116,11 @@ func (s *Server) loadHomePage(ctx context.Context, c *coordinator.Coordinator) (
 	return h, err
 }
 
-func workersOf(ctx context.Context, c *coordinator.Coordinator) ([]apijson.Worker, error) {
+func workersOf(ctx context.Context, c *coordinator.Coordinator) ([]workerSummary, error) {
 	workers, err := c.Workers(ctx)
-	out := make([]apijson.Worker, 0, len(workers))
+	out := make([]workerSummary, 0, len(workers))
 	for _, w := range workers {
-		out = append(out, apijson.FromWorker(w))
+		out = append(out, workerSummary{apijson.FromWorker(w), w.RunningByUser})
 	}
 	return out, err
 }

@@ -49,6 +49,7 @@ export interface Worker {
   state: 'lost' | 'away' | 'drained' | 'busy' | 'idle'
   slots: number
   running: number
+  running_by?: Record<string, number> // by the owner of the sweep
   cpus: number
   gpus: Gpu[]
   memory: number
@@ -349,13 +350,15 @@ export class RefusedError extends Error {}
 
 // Role is what the user of this page may do. The server enforces it. The page only hides actions that the server would
 // refuse.
-export type Role = 'viewer' | 'user' | 'admin' | 'owner'
+export type Role = 'viewer' | 'researcher' | 'user' | 'admin' | 'owner'
 
 export let role: Role = 'owner'
-export const userMayEdit = (): boolean => role !== 'viewer'
+export const userMaySubmit = (): boolean => role !== 'viewer'
+export const userMayChangeSweepOf = (owner: string | undefined): boolean =>
+  role === 'researcher' ? owner === currentUser : role !== 'viewer'
 export const isAdmin = (): boolean => role === 'admin' || role === 'owner'
 
-let currentUser = '' // who uses this page; empty if the coordinator has no authentication
+export let currentUser = '' // who uses this page; empty if the coordinator has no authentication
 
 // otherOwnerNotice names the owner of another user's sweep, before the user changes it.
 export const otherOwnerNotice = (owner?: string): string =>

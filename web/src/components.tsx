@@ -8,24 +8,29 @@ import { Link } from './link'
 import { type Connection } from './events'
 import { type ModelChange, type SweepModel } from './model'
 import { type Theme, theme } from './colors'
+import { LoggedInUser, ShowsUsers, hasSeveralUsers } from './users'
+import { useFetchedJson } from './winner'
 
 export function Page({
   breadcrumbs,
   connection,
   actions,
+  allSweeps,
   children,
 }: {
   breadcrumbs: [title: string, path: string][]
   connection?: Connection
   actions?: ComponentChildren
+  allSweeps?: Sweep[] // loaded if not given, to find out whether there are several users
   children: ComponentChildren
 }) {
+  const loadedSweeps = useFetchedJson<Sweep[]>(allSweeps ? '' : '/api/sweeps', '')
   const last = breadcrumbs[breadcrumbs.length - 1]
   useEffect(() => {
     document.title = last ? `${breadcrumbs.map((p) => p[0]).join(' / ')} · swath` : 'swath'
   })
   return (
-    <>
+    <ShowsUsers.Provider value={hasSeveralUsers(allSweeps ?? loadedSweeps ?? [])}>
       <a class="skip" href="#main">
         Skip to content
       </a>
@@ -49,6 +54,7 @@ export function Page({
         </nav>
         <div class="controls">
           {actions}
+          <LoggedInUser />
           <ThemeButton />
         </div>
       </header>
@@ -72,7 +78,7 @@ export function Page({
         </p>
       )}
       <main id="main">{children}</main>
-    </>
+    </ShowsUsers.Provider>
   )
 }
 

@@ -524,7 +524,7 @@ function styleMeanCurves(
   const style =
     perConfiguration && model.color === byBest
       ? (i: number) => asTrial(rows[i]![0]!)
-      : chooseGroupStyles(model, groupedBy, rows)
+      : withTrialColors(model, groupedBy, rows, chooseGroupStyles(model, groupedBy, rows))
   return means.map((m, i) => ({
     ...m,
     ...style(i),
@@ -535,14 +535,34 @@ function styleMeanCurves(
   }))
 }
 
-// chooseGroupStyles chooses colors and dashes that tell groups apart. Up to eight groups have a color each. Of more
-// groups, one parameter has the colors and the other one the dashes. If that is not enough, the best groups have
-// colors, and the others are gray.
-function chooseGroupStyles(
+type GroupStyles = (groupIndex: number) => Pick<StyledMean, 'color' | 'dash' | 'behind'>
+
+// withTrialColors gives each group the color that its trials have in the other views, if that color stands for a
+// parameter of the groups, or if each group is one of the best configurations. Dashes tell groups of one color apart.
+function withTrialColors(
   model: SweepModel,
   groupedBy: Column[],
   rowsByGroup: number[][],
-): (groupIndex: number) => Pick<StyledMean, 'color' | 'dash' | 'behind'> {
+  styles: GroupStyles,
+): GroupStyles {
+  const isOneHighlight = (rows: number[]) =>
+    rows.every((r) => isHighlighted(model, r) && model.highlightRanks[r] === model.highlightRanks[rows[0]!])
+  const showsBest = model.color === byBest && !model.multiObjective && rowsByGroup.every(isOneHighlight)
+  if (!showsBest && !groupedBy.some((c) => c.name === model.color)) return styles
+  const colorOfRow = rowColorLookup(model)
+  const groupColors = rowsByGroup.map(([row]) => colorOfRow(row!))
+  return (i) => {
+    if (styles(i).behind) return styles(i)
+    const color = groupColors[i]!
+    const earlier = groupColors.slice(0, i).filter((other, k) => other === color && !styles(k).behind)
+    return { color, dash: dashes[earlier.length % dashes.length]!, behind: false }
+  }
+}
+
+// chooseGroupStyles chooses colors and dashes that tell groups apart. Up to eight groups have a color each. Of more
+// groups, one parameter has the colors and the other one the dashes. If that is not enough, the best groups have
+// colors, and the others are gray.
+function chooseGroupStyles(model: SweepModel, groupedBy: Column[], rowsByGroup: number[][]): GroupStyles {
   const { series } = colors
   if (rowsByGroup.length <= series.length) return (i) => ({ color: series[i]!, dash: [], behind: false })
   const [hue, dash] = groupedBy

@@ -7,7 +7,7 @@ import {
   type Worker,
   getJsonWhenOnline,
   isAdmin,
-  userMayEdit,
+  userMaySubmit,
   postAndDispatchChanged,
   queryString,
   sweepApiPath,
@@ -37,6 +37,7 @@ import {
   useRerenderOnInterval,
 } from './components'
 import { useUrlParam } from './url'
+import { hasSeveralUsers } from './users'
 import { useFetchedJson, useWinners } from './winner'
 
 export function HomePage() {
@@ -56,18 +57,20 @@ export function HomePage() {
   const running = home?.running === true && connection.state !== 'ended'
   if (!home)
     return (
-      <Page breadcrumbs={[]} connection={connection}>
+      <Page breadcrumbs={[]} connection={connection} allSweeps={[]}>
         {error ? <ErrorMessage error={error} /> : <p class="empty">Loading…</p>}
       </Page>
     )
+  const showUsers = hasSeveralUsers(home.sweeps)
   return (
     <Page
       breadcrumbs={[]}
       connection={connection}
+      allSweeps={home.sweeps}
       actions={
         running &&
         connection.state !== 'gone' &&
-        userMayEdit() && (
+        userMaySubmit() && (
           <Link to="/new" class="button main">
             New sweep
           </Link>
@@ -82,7 +85,7 @@ export function HomePage() {
         {home.sweeps.length === 0 ? (
           <p class="empty">
             No sweeps yet.{' '}
-            {home.running && userMayEdit() ? (
+            {home.running && userMaySubmit() ? (
               <>
                 <Link to="/new">Submit a sweep here</Link>, or run
               </>
@@ -95,6 +98,7 @@ export function HomePage() {
           <SweepList
             sweeps={home.sweeps}
             alive={running}
+            showOwner={showUsers}
             lastContact={connection.state === 'gone' ? connection.lastContact : undefined}
           />
         )}
@@ -126,6 +130,7 @@ export function HomePage() {
                   <th>name</th>
                   <th>state</th>
                   <th>running</th>
+                  {showUsers && <th>users</th>}
                   <th>cores</th>
                   <th>memory</th>
                   <th>GPUs</th>
@@ -135,7 +140,7 @@ export function HomePage() {
               </thead>
               <tbody>
                 {[...home.workers, ...(home.lost_workers ?? [])].map((w) => (
-                  <WorkerRow worker={w} key={w.id} />
+                  <WorkerRow worker={w} showUsers={showUsers} key={w.id} />
                 ))}
               </tbody>
             </table>
@@ -148,13 +153,15 @@ export function HomePage() {
 
 type SortKey = 'name' | 'state' | 'by' | 'created'
 
-// SweepList is the list of the sweeps, which can be searched and sorted. It names the owners if there are several.
+// SweepList is the list of the sweeps, which can be searched and sorted.
 function SweepList({
   sweeps,
   alive,
   lastContact,
+  showOwner,
 }: {
   sweeps: Sweep[]
+  showOwner: boolean
   alive: boolean
   lastContact: number | undefined
 }) {
@@ -163,7 +170,6 @@ function SweepList({
   const [chosen, setChosen] = useState<string[]>([]) // names of sweeps to see together
   const [project, setProject] = useUrlParam('project', '')
   const projects = [...new Set(sweeps.map((s) => s.work_dir))].filter(Boolean).sort()
-  const showOwner = new Set(sweeps.map((s) => s.by ?? '')).size > 1
   const words = find.toLowerCase().split(/\s+/)
   const shown = sweeps.filter((s) => {
     const text = [s.name, s.by ?? '', displayedSweepState(s, alive), ...(s.varied ?? [])].join('\n').toLowerCase()
@@ -234,6 +240,7 @@ function SweepList({
           <thead>
             <tr>
               {renderSortHeader('name', 'name')}
+              {showOwner && renderSortHeader('by', 'owner')}
               {renderSortHeader('state', 'state')}
               <th>trials</th>
               <th>best so far</th>
@@ -241,8 +248,7 @@ function SweepList({
               <th>varied</th>
               <th>time</th>
               {renderSortHeader('created', 'submitted')}
-              {userMayEdit() && <th title="Since the previous sweep of the project">changed</th>}
-              {showOwner && renderSortHeader('by', 'owner')}
+              {userMaySubmit() && <th title="Since the previous sweep of the project">changed</th>}
             </tr>
           </thead>
           <tbody>
@@ -298,7 +304,7 @@ function SweepRow({
 }) {
   const [best] = useWinners(s.metric && s.finished > 0 ? s.id : '', `${s.finished} ${s.ended}`).winners
   const changed = useFetchedJson<string[]>(
-    previousSweepId && userMayEdit() ? `${sweepApiPath(s.id)}/changes${queryString({ since: previousSweepId })}` : '',
+    previousSweepId && userMaySubmit() ? `${sweepApiPath(s.id)}/changes${queryString({ since: previousSweepId })}` : '',
     s.ended,
   )?.join(', ')
   return (
@@ -311,7 +317,12 @@ function SweepRow({
           {s.name}
         </Link>
       </td>
-      <td>
+      {showOwner && (
+        <td class="owner" title={s.by}>
+          {s.by}
+        </td>
+      )}
+      <td class="condition">
         <SweepState sweep={s} alive={alive} />
         {(s.reason || s.why) && (
           <span class="quiet" title={s.reason || s.why}>
@@ -324,7 +335,7 @@ function SweepRow({
         <ProgressBar sweep={s} />
         {s.failed > 0 && <span class="bad"> {s.failed} failed</span>}
       </td>
-      <td>
+      <td class="winner">
         {!best || best.mean === null ? (
           ''
         ) : !best.feasible ? (
@@ -350,24 +361,23 @@ function SweepRow({
       <td class="varied" title={s.varied?.join(', ')}>
         {s.varied?.join(', ')}
       </td>
-      <td>{formatElapsedAndRemaining(s, alive, lastContact)}</td>
-      <td title={formatTimestamp(s.created)}>
+      <td class="elapsed">{formatElapsedAndRemaining(s, alive, lastContact)}</td>
+      <td class="submitted" title={formatTimestamp(s.created)}>
         {formatDuration(Math.max(0, Math.round(secondsSince(s.created))))
           .split(' ', 2)
           .join(' ')}{' '}
         ago
       </td>
-      {userMayEdit() && (
+      {userMaySubmit() && (
         <td class="changed" title={changed}>
           {changed}
         </td>
       )}
-      {showOwner && <td class="owner">{s.by}</td>}
     </tr>
   )
 }
 
-function WorkerRow({ worker: w }: { worker: Worker }) {
+function WorkerRow({ worker: w, showUsers }: { worker: Worker; showUsers: boolean }) {
   const labels = Object.entries(w.labels ?? {}).filter(([k]) => !['os', 'arch', 'host', 'gpu'].includes(k))
   const drained = w.state === 'drained'
   const details = [w.reason, ...(w.exclusions ?? []), w.gpu_note].filter(Boolean).join('\n')
@@ -391,6 +401,15 @@ function WorkerRow({ worker: w }: { worker: Worker }) {
         </span>{' '}
         {w.running} of {w.slots}
       </td>
+      {showUsers && (
+        <td class="users">
+          {Object.entries(w.running_by ?? {}).map(([user, count]) => (
+            <div key={user}>
+              {user} <span class="quiet">{formatCount(count, 'trial')}</span>
+            </div>
+          ))}
+        </td>
+      )}
       <td>{formatNumber(w.cpus)}</td>
       <td>{formatBytes(w.memory)}</td>
       <td title={w.gpu_note}>

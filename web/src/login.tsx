@@ -39,7 +39,7 @@ export function LoginPage() {
     )
   }
   return (
-    <Page breadcrumbs={[]}>
+    <Page breadcrumbs={[]} allSweeps={[]}>
       <form class="login" onSubmit={submit}>
         <h1>Log in</h1>
         <p>

@@ -1,6 +1,6 @@
 // The page of several sweeps: the winner of each, and the views of all their trials together.
 
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { useContext, useEffect, useRef, useState } from 'preact/hooks'
 import {
   type Home,
   type Sweep,
@@ -8,7 +8,7 @@ import {
   type Warning,
   type Winner,
   getJsonWhenOnline,
-  userMayEdit,
+  userMayChangeSweepOf,
   sweepApiPath,
   trialPagePath,
 } from './api'
@@ -21,6 +21,7 @@ import { SweepModel } from './model'
 import { Throttle } from './throttle'
 import { Page, ErrorMessage, ProgressBar, SweepState, useRerenderOnChange } from './components'
 import { TrialViews } from './sweep'
+import { ShowsUsers } from './users'
 import { ResultWarnings } from './warnings'
 
 const reloadInterval = 5000 // milliseconds between the requests for new points while a trial runs
@@ -125,6 +126,7 @@ function MultiSweepResults({
   running: boolean
 }) {
   useRerenderOnChange(model, ['data', 'filter'])
+  const showOwner = useContext(ShowsUsers)
   const [best, setBest] = useState(new Map<string, Winner | undefined>()) // by the id of the sweep
   useEffect(() => {
     let unmounted = false
@@ -163,6 +165,7 @@ function MultiSweepResults({
             <thead>
               <tr>
                 <th>name</th>
+                {showOwner && <th>owner</th>}
                 <th>state</th>
                 <th>trials</th>
                 {model.isRankable && <th>{columnTitle(model.result)}</th>}
@@ -177,6 +180,7 @@ function MultiSweepResults({
                     <td>
                       <Link to={`/sweep/${encodeURIComponent(s.name)}`}>{s.name}</Link>
                     </td>
+                    {showOwner && <td class="owner">{s.by}</td>}
                     <td>
                       <SweepState sweep={s} alive={alive} />
                     </td>
@@ -205,7 +209,12 @@ function MultiSweepResults({
           </table>
         </div>
       </section>
-      <TrialViews model={model} importanceOrder={['sweep']} running={running} editable={editable && userMayEdit()} />
+      <TrialViews
+        model={model}
+        importanceOrder={['sweep']}
+        running={running}
+        editable={editable && sweeps.every((s) => userMayChangeSweepOf(s.by))}
+      />
     </>
   )
 }

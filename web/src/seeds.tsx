@@ -1,13 +1,13 @@
 // The buttons that add seeds to a sweep that has ended: the suggested check, and settling.
 
-import { type Conclusion, type SweepDetails, userMayEdit, postAndDispatchChanged, sweepApiPath } from './api'
+import { type Conclusion, type SweepDetails, userMayChangeSweepOf, postAndDispatchChanged, sweepApiPath } from './api'
 import { formatCount } from './format'
 import { ConfirmButton } from './components'
 
 export function AddSeedsButtons({ sweep, conclusion }: { sweep: SweepDetails; conclusion: Conclusion }) {
   // A canceled grid must be completed first.
   const ended = sweep.state === 'finished' || (sweep.state === 'cancelled' && sweep.method !== 'grid')
-  if (!ended || !sweep.editable || !userMayEdit()) return null
+  if (!ended || !sweep.editable || !userMayChangeSweepOf(sweep.by)) return null
   const { check, max_settle_trials: maxTrials = 0 } = conclusion
   const unsettled = (conclusion.parts ?? [conclusion]).some((part) => !part.settle || part.settle.unfinished)
   return (

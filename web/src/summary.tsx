@@ -2,6 +2,7 @@
 // coordinator computes it.
 
 import { type ComponentChildren, Fragment } from 'preact'
+import { useState } from 'preact/hooks'
 import {
   type Conclusion,
   type Effect,
@@ -163,7 +164,7 @@ export function SummaryDetails({
         <div class="answer cards">
           <ImportanceChart importances={importances} />
         </div>
-        {parts}
+        {conclusion.table?.compared.length ? <FoldedParts>{parts}</FoldedParts> : parts}
       </>
     )
   }
@@ -214,6 +215,18 @@ export function SummaryDetails({
         </p>
       )}
     </>
+  )
+}
+
+// FoldedParts has the cards of the compared values, which mostly repeat the summary's table. Each card sends requests,
+// so they exist only while they are shown.
+function FoldedParts({ children }: { children: ComponentChildren }) {
+  const [isOpen, setOpen] = useState(false)
+  return (
+    <details class="more" onToggle={(e) => setOpen(e.currentTarget.open)}>
+      <summary>Model, configuration and effects for each compared value</summary>
+      {isOpen && children}
+    </details>
   )
 }
 

@@ -14,7 +14,7 @@ import {
   getJsonWhenOnline,
   getJsonWithRetries,
   isMultiSweep,
-  userMayEdit,
+  userMayChangeSweepOf,
   postAndDispatchChanged,
   queryString,
   sendDelete,
@@ -53,6 +53,7 @@ import { SlicePlots } from './slices'
 import { TrialTable } from './table'
 import { Timeline } from './timeline'
 import { navigate, useUrlParam, urlParams } from './url'
+import { SweepOwner } from './users'
 import { ResultWarnings, StatusWarnings } from './warnings'
 import { useWinners } from './winner'
 
@@ -258,10 +259,11 @@ export function SweepPage({ name }: { name: string }) {
     <Page
       breadcrumbs={path}
       connection={connection}
-      actions={sweep.editable && userMayEdit() && <SweepActions sweep={sweep} />}
+      actions={sweep.editable && userMayChangeSweepOf(sweep.by) && <SweepActions sweep={sweep} />}
     >
       <section class="status">
         <h1 title={sweep.name}>{sweep.name}</h1>
+        <SweepOwner owner={sweep.by} />
         {sweep.state === 'finished' && !(hasFinalTrials && shownProgress === progressOf(sweep)) ? (
           <span class="state pending">{connection.state === 'ended' ? 'results not loaded' : 'loading results'}</span>
         ) : (
@@ -419,7 +421,7 @@ function SweepResults({
       warnings={warnings}
       importanceOrder={importanceOrder}
       running={sweep.running > 0}
-      editable={sweep.editable === true && userMayEdit()}
+      editable={sweep.editable === true && userMayChangeSweepOf(sweep.by)}
       scatter={!conclusion?.tradeoffs}
       isBuiltIn={Boolean(sweep.trainer)}
       summary={
@@ -703,7 +705,7 @@ function SweepFileEditor({ sweep, onSaved }: { sweep: SweepDetails; onSaved(): v
         {text === null ? (
           <>
             <pre>{sweep.source}</pre>
-            {sweep.alive && userMayEdit() && (
+            {sweep.alive && userMayChangeSweepOf(sweep.by) && (
               <button
                 onClick={() => {
                   setEditResult(null)

@@ -8,7 +8,7 @@ import {
   getJsonWhenOnline,
   isMeasured,
   hasEnded,
-  userMayEdit,
+  userMayChangeSweepOf,
   parseNumberOrNaN,
   postAndDispatchChanged,
   queryString,
@@ -33,6 +33,7 @@ import { RerunButton } from './rerun'
 import { TrialArtifacts } from './artifacts'
 import { withUrlPrefix } from './urlprefix'
 import { TrialStateBadge } from './table'
+import { SweepOwner } from './users'
 import { ModelDownload } from './winner'
 
 interface OutputChunk {
@@ -106,13 +107,13 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
   const stopped = state === 'finished' && trial.class === 'stopped'
   const measured = trial.metrics.filter(isMeasured)
   const settings = trial.metrics.filter((m) => m.kind === 'setting')
-  const editable = connection.editable && userMayEdit()
+  const editable = connection.editable && userMayChangeSweepOf(owner)
   return (
     <Page
       breadcrumbs={path}
       connection={connection}
       actions={
-        connection.state === 'live' && userMayEdit() && state && !ended ? (
+        connection.state === 'live' && userMayChangeSweepOf(owner) && state && !ended ? (
           <ConfirmButton
             owner={owner}
             title="Stop"
@@ -155,6 +156,7 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
           <span class="quiet">not started</span>
         )}
         {t && t.duration_s > 0 && <span>{formatDuration(t.duration_s)}</span>}
+        <SweepOwner owner={owner} />
         {t?.worker && <span class="quiet">on {t.worker}</span>}
         {t && <code class="quiet">{t.trial}</code>}
         {stopped && !trial.error && <p class="about">{trial.attempts[0]?.message}</p>}

@@ -184,3 +184,29 @@ parameters: {learning_rate: {values: [0.001, 0.002, 0.003]}, ${fixed.map(([k, v]
   await page.getByRole('img', { name: /^diversity over the epochs/ }).waitFor()
   assert.ok((await top(page, 'Images')) < (await top(page, 'Metrics')))
 })
+
+test('a compared parameter has one table, and each value has one color', async (t) => {
+  const command = `command: [sh, -c, 'echo epoch=1 acc=0.1$2; echo epoch=2 acc=0.$1$2', sh, "\${layer}", "\${seed}"]`
+  const parameters = 'parameters: {layer: {values: [1, 2, 3], role: compare}, seed: {values: [1, 2]}}'
+  submit('layers', `metric: {name: acc, goal: maximize}\n${command}\n${parameters}`)
+  await waitForEnd('layers')
+  const page = await newPage(t)
+  await page.goto('/sweep/layers')
+  await page.locator('.status .state', { hasText: 'finished' }).waitFor()
+  assert.equal(await page.locator('.parts tbody tr').count(), 3)
+  const cards = page.getByRole('heading', { name: /^Best configuration for/ })
+  assert.equal(await cards.count(), 0)
+  await page.getByText('for each compared value').click()
+  await cards.nth(2).waitFor()
+
+  const colorsOfMeans = async (query) => {
+    await page.goto(`/sweep/layers?${query}`)
+    const svg = await waitForFigureSvg(page, 'Curves', /3 \(2\)/)
+    return [...svg.matchAll(/<path[^>]* stroke="([^"]+)" stroke-width="2"/g)].map((m) => m[1])
+  }
+  const byConfiguration = await colorsOfMeans('')
+  assert.equal(new Set(byConfiguration).size, 3)
+  assert.deepEqual(await colorsOfMeans('mean=layer'), byConfiguration)
+  const byLayer = await colorsOfMeans('colour=layer')
+  assert.deepEqual(await colorsOfMeans('colour=layer&where=layer>1'), byLayer.slice(1))
+})

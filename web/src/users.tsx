@@ -1,0 +1,32 @@
+// Whose work a page shows. Someone who works alone sees no names.
+
+import { createContext } from 'preact'
+import { useContext } from 'preact/hooks'
+import { type Sweep, currentUser, isAdmin, role } from './api'
+
+// hasSeveralUsers reports whether the sweeps and this page have more than one user. An admin's own name does not
+// count: someone who works alone is an admin, often under another name in the browser than in the terminal.
+export const hasSeveralUsers = (sweeps: Sweep[]): boolean =>
+  new Set([...sweeps.map((s) => s.by), isAdmin() ? '' : currentUser].filter(Boolean)).size > 1
+
+// ShowsUsers says whether the page names users.
+export const ShowsUsers = createContext(false)
+
+export function LoggedInUser() {
+  if (!useContext(ShowsUsers) || !currentUser) return null
+  return (
+    <span class="quiet user" title={`Logged in as ${currentUser}, with the role ${role}`}>
+      {currentUser}
+      {role !== 'owner' && ` (${role})`}
+    </span>
+  )
+}
+
+export function SweepOwner({ owner }: { owner: string | undefined }) {
+  if (!useContext(ShowsUsers) || !owner) return null
+  return (
+    <span class="owner">
+      <span class="quiet">owner</span> {owner}
+    </span>
+  )
+}
