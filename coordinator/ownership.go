@@ -10,7 +10,7 @@ import (
 	"swath/sweeps"
 )
 
-// user is who makes a call. The zero value is the coordinator itself, which may change every sweep.
+// user is who makes a call. The zero value is the coordinator itself, which may change every sweep, but shows no secrets.
 type user struct {
 	name           string
 	role           sweeps.Role
@@ -24,8 +24,8 @@ func userOf(ctx context.Context) user {
 	return u
 }
 
-// WithUser returns a context for calls by a user. The audit log records their actions under this name. The role is empty if the
-// coordinator has no members.
+// WithUser returns a context for calls by a user. The audit log records their actions under this name. The role decides which
+// sweeps they may change, and whose secrets they see.
 func WithUser(ctx context.Context, name string, role sweeps.Role) context.Context {
 	return context.WithValue(ctx, userKey{}, user{name: name, role: role})
 }

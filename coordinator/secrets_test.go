@@ -27,7 +27,7 @@ func TestOnlyTheOwnerAndAdminsGetTheRealCommand(t *testing.T) {
 		{"ben", sweeps.RoleAdmin, 2},
 		{"", sweeps.RoleOwner, 2},
 	} {
-		shown := coordinator.TrialForReader(coordinator.WithReader(t.Context(), sweeps.Member{Name: c.name, Role: c.role}), sw, trial)
+		shown := coordinator.TrialForReader(coordinator.WithUser(t.Context(), c.name, c.role), sw, trial)
 		if text := fmt.Sprint(shown.Run.Command, shown.Past[0].Run.Env); strings.Count(text, "Qq7") != c.want {
 			t.Errorf("the %s %s gets %s, want %d secrets", c.role, c.name, text, c.want)
 		}

@@ -58,7 +58,7 @@ func (s *codeService) GetSourceText(ctx context.Context, r *pb.GetSourceTextRequ
 		if err != nil {
 			return nil, err
 		}
-		run = coordinator.TrialForReader(withReader(ctx), sw, &sweeps.Trial{Run: run}).Run
+		run = coordinator.TrialForReader(ctx, sw, &sweeps.Trial{Run: run}).Run
 		return &pb.GetSourceTextResponse{Text: wire.SourceTextToProto(text), Run: wire.ProvenanceToProto(run)}, nil
 	}
 	text, err := s.c.SourceText(r.GetSweep())

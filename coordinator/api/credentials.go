@@ -126,7 +126,8 @@ func callerMemberName(ctx context.Context) string {
 
 // withCallingUser identifies the calling user, for the records. A non-member supplies its own name.
 func withCallingUser(ctx context.Context) context.Context {
-	ctx = coordinator.WithUser(ctx, cmp.Or(callerMemberName(ctx), wire.UserOf(ctx)), callerOf(ctx).Role)
+	role := cmp.Or(callerOf(ctx).Role, sweeps.RoleOwner) // a coordinator without members has no roles
+	ctx = coordinator.WithUser(ctx, cmp.Or(callerMemberName(ctx), wire.UserOf(ctx)), role)
 	if wire.WantsToConfirm(ctx) {
 		return coordinator.WithConfirmation(ctx)
 	}

@@ -153,7 +153,7 @@ func (s *sweepService) FindTrials(ctx context.Context, r *pb.FindTrialsRequest) 
 		if err != nil {
 			return nil, err
 		}
-		t = coordinator.TrialForReader(withReader(ctx), sw, t)
+		t = coordinator.TrialForReader(ctx, sw, t)
 		p := wire.TrialToProto(t)
 		p.Run = wire.ProvenanceToProto(t.Run)
 		p.Past = wire.ConvertAll(t.Past, wire.PastAttemptToProto)

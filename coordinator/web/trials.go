@@ -316,7 +316,7 @@ type checkpoint struct {
 func (s *Server) serveTrialDetails(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
 	out := trialDetails{Attempts: []attempt{}, Metrics: []metric{}, Machine: []usageSeries{}, Checkpoints: []checkpoint{}}
 	name := r.PathValue("sweep") + "/" + r.PathValue("index")
-	ctx := coordinator.WithReader(r.Context(), callerOf(r))
+	ctx := r.Context()
 	var err error
 	if out.Explanation, err = c.Explain(ctx, name); err != nil {
 		return err
