@@ -78,6 +78,7 @@ func (a *commands) clean(ctx context.Context, selected *selection, request sweep
 	preview := request
 	preview.DryRun = true
 	var sizes []sweeps.CleanResult
+	var total sweeps.CleanResult
 	var losses []string
 	for _, st := range list { // all are checked before anything is deleted
 		size, err := cl.Clean(app.WithoutConfirmation(ctx), string(st.ID), preview)
@@ -85,6 +86,8 @@ func (a *commands) clean(ctx context.Context, selected *selection, request sweep
 			return err
 		}
 		sizes = append(sizes, size)
+		total.Checkpoints += size.Checkpoints + size.UnsentBytes
+		total.Artifacts += size.Artifacts
 		losses = append(losses, describeCleaned(request, size))
 		if !st.State.Terminal() {
 			a.Warn("%s is interrupted; cleaning cancels it, and includes the files of its unfinished trials", st.Name)
@@ -96,7 +99,7 @@ func (a *commands) clean(ctx context.Context, selected *selection, request sweep
 	if request.DryRun {
 		return a.printDryRun(cl, list, sizes, request)
 	}
-	question := "delete these files of " + describeSweeps(cl, list) + " permanently?"
+	question := fmt.Sprintf("delete %s of %s permanently?", describeCleaned(request, total), describeSweeps(cl, list))
 	if err := a.ConfirmSweeps(list, "TO DELETE", losses, question, "nothing was deleted"); err != nil {
 		return err
 	}

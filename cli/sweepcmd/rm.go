@@ -117,7 +117,7 @@ func checkNotReused(ctx context.Context, cl *home.Client, list []*sweeps.SweepSt
 		}
 		remaining := slices.DeleteFunc(preview.ReusedBy, func(name string) bool { return removed[name] })
 		if len(remaining) > 0 {
-			return fmt.Errorf("%w: sweep %q has the metrics and logs of results that %s reused\nhint: remove the sweeps that reused them first",
+			return fmt.Errorf("%w: sweep %q has the metrics and logs of results that %s reused\nhint: remove the sweeps that reused them first; if they are not yours, cleaning this one frees its disk space",
 				sweeps.ErrConflict, st.Name, plural.List(remaining))
 		}
 		removed[st.Name] = true

@@ -2,6 +2,7 @@ package sweepcmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -92,7 +93,8 @@ func (a *commands) sweepsOfOwner(ctx context.Context, cl *home.Client, name, own
 
 // forEachSweep calls change for each selected sweep. If any belongs to another user, it first asks once about all of them.
 func (a *commands) forEachSweep(ctx context.Context, s *selection, appliesTo func(*sweeps.Sweep) bool, change func(sweep string) error) error {
-	if len(s.names) == 1 && !query.IsPattern(s.names[0]) && s.owner == "" {
+	hasOnlyNames := s.owner == "" && !slices.ContainsFunc(s.names, query.IsPattern)
+	if hasOnlyNames && len(s.names) == 1 {
 		return change(s.names[0]) // the coordinator reports another owner
 	}
 	cl, err := a.Config.Connect(ctx, home.ToRead)
@@ -100,7 +102,10 @@ func (a *commands) forEachSweep(ctx context.Context, s *selection, appliesTo fun
 		return err
 	}
 	list, skipped, err := a.selectSweeps(ctx, cl, s, appliesTo)
-	cl.Close() // the changes may need the home's files
+	cl.Close()                                              // the changes may need the home's files
+	if hasOnlyNames && errors.Is(err, sweeps.ErrNotFound) { // some may be in the home, and others at the coordinator of a login
+		return a.changeOneByOne(s.names, change)
+	}
 	if err != nil {
 		return err
 	}
@@ -112,6 +117,18 @@ func (a *commands) forEachSweep(ctx context.Context, s *selection, appliesTo fun
 	}
 	for _, st := range list {
 		if err := change(string(st.ID)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// changeOneByOne calls change for each sweep. An answer permits only the sweep that its question has named.
+func (a *commands) changeOneByOne(names []string, change func(sweep string) error) error {
+	isConfirmed := a.Yes
+	for _, name := range names {
+		a.Yes = isConfirmed
+		if err := change(name); err != nil {
 			return err
 		}
 	}

@@ -97,6 +97,21 @@ func (s Secrets) RestoreAssignments(text string) string {
 	return text
 }
 
+// RestoreLines puts back the lines of an earlier text that Hide has changed, and the user has not. A line that may stand for several stays hidden.
+func (s Secrets) RestoreLines(text, before string) string {
+	lines, earlier := strings.Split(text, "\n"), strings.Split(before, "\n")
+	for i, line := range lines {
+		if !strings.Contains(line, RedactedValue) {
+			continue
+		}
+		originals := slices.DeleteFunc(slices.Clone(earlier), func(original string) bool { return s.Hide(original) != line })
+		if len(slices.Compact(originals)) == 1 {
+			lines[i] = originals[0]
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
 // CredentialsHint replaces the advice to list a file under `data`.
 const CredentialsHint = "put credentials on the workers yourself, outside the project, because the coordinator stores a copy of `data`"
 

@@ -22,8 +22,10 @@ func (d *decoder) decodeCodeAndSetup(s *Spec, given keyLookup) {
 			}
 		}
 	}
-	for _, key := range []string{"setup", "command"} {
-		if n, ok := given(key); ok && strings.Contains(formatInline(n), command.RedactedValue) {
+	for _, k := range fileKeys {
+		key := k.name
+		isCheckedHere := key != "env" && key != "description" // env names its variable, and a description runs nothing
+		if n, ok := given(key); ok && isCheckedHere && strings.Contains(formatInline(n), command.RedactedValue) {
 			d.submitErrorf(n, "a secret in %s was redacted when this file was displayed; hint: write its value in place of %s", key, command.RedactedValue)
 		}
 	}

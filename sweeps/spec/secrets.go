@@ -52,15 +52,17 @@ func RestoreSecrets(source, before []byte) []byte {
 			setup = append(setup, v.value.Value)
 		}
 	}
-	return replaceValues(source, func(name string, n *yaml.Node) *yaml.Node {
+	secrets := SecretsIn(before)
+	source = replaceValues(source, func(name string, n *yaml.Node) *yaml.Node {
 		if name == setupItem {
-			return withValue(n, command.SecretsOf(nil, setup...).RestoreAssignments(n.Value))
+			return withValue(n, secrets.RestoreLines(command.SecretsOf(nil, setup...).RestoreAssignments(n.Value), strings.Join(setup, "\n")))
 		}
 		if n.Value != command.RedactedValue {
 			return nil
 		}
 		return known[name]
 	})
+	return []byte(secrets.RestoreLines(string(source), string(before)))
 }
 
 // withValue returns a copy of a scalar with another value; nil if the value is the same.

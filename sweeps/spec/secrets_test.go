@@ -96,6 +96,23 @@ func TestSecretsOfSetupAreHiddenAndRestored(t *testing.T) {
 	}
 }
 
+func TestAValueThatEqualsASecretSurvivesAnEdit(t *testing.T) {
+	const revision = "0123456789abcdef0123456789abcdef01234567"
+	const file = "method: grid\ncommand: [train]\nsetup:\n  - export TEXT_KEY=sentence1 REV=" + revision + "\n  - git checkout " + revision +
+		"\nparameters:\n  x: {values: [1, 2]}\n  column: {values: [sentence1, sentence2]}\n"
+	shown, _ := RedactSecrets([]byte(file))
+	edited := RestoreSecrets([]byte(strings.Replace(string(shown), "[1, 2]", "[1, 2, 3]", 1)), []byte(file))
+	if text := string(edited); strings.Contains(text, "left out") || !strings.Contains(text, "[sentence1, sentence2]") || strings.Count(text, revision) != 2 {
+		t.Errorf("the edited file is\n%s", text)
+	}
+	// A line that the user has changed cannot be restored, and must not run.
+	edited = RestoreSecrets([]byte(strings.Replace(string(shown), "sentence2", "sentence3", 1)), []byte(file))
+	s, err := Parse(edited, "s.yaml")
+	if err != nil || len(s.SubmitErrors) != 1 || !strings.Contains(s.SubmitErrors[0].Message, "a secret in parameters was redacted") {
+		t.Errorf("the file with a hidden parameter is not refused for that (%v)", err)
+	}
+}
+
 func TestSetupWithoutSecretsStays(t *testing.T) {
 	source := "setup: |\n  export HF_TOKEN=$(cat ~/.token) API_KEY=\"$MY_KEY\" MAX_TOKENS=4096\n\n  pip install secretstorage==3.3.1\n"
 	if shown, names := RedactSecrets([]byte(source)); len(names) > 0 || string(shown) != source {
@@ -105,7 +122,7 @@ func TestSetupWithoutSecretsStays(t *testing.T) {
 
 func TestAmbiguousSecretIsNotGuessed(t *testing.T) {
 	before := []byte("setup: [TOKEN=first-one a, TOKEN=second-one b]\n")
-	edited := "setup: [TOKEN=(left out) b]\n"
+	edited := "setup: [TOKEN=(left out) c]\n"
 	if got := string(RestoreSecrets([]byte(edited), before)); got != edited {
 		t.Errorf("got %q, want it unchanged", got)
 	}

@@ -66,7 +66,7 @@ func TestSelectingSweepsByUser(t *testing.T) {
 	do := func(line string) harness.Outcome { return harness.RunInProcess(t, as("anna", line)...) }
 	do("cancel * --yes --by=").Want(t, 2).WantStderr(t, "--by needs")
 	do("cancel a1 b1 --by anna").Want(t, 2).WantStderr(t, "no sweep of anna matches b1")
-	do("cancel a1 missing").Want(t, 2)
+	do("cancel a1 missing*").Want(t, 2)
 	do("pause * --by anna").Want(t, 0).WantStdout(t, "a1 is paused")
 	do("cancel --by ben --yes").Want(t, 0).WantStdout(t, "b1 is cancelled").WantStderr(t, "b1 belongs to ben")
 	do("ls --state running").Want(t, 0).WantStdout(t, "c1")

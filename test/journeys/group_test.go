@@ -47,7 +47,7 @@ func TestAGroupSharesACoordinator(t *testing.T) {
 		t.Errorf("Ben reads Anna's secret:\n%s", o.Out)
 	}
 	ben.ok("! swath rm lr --yes")
-	ben.ok("swath pause 'l*'").WantStderr(t, "skipped")
+	ben.ok("swath pause 'l*'").WantStderr(t, "skipping 1 sweep")
 	ben.ok("swath resume 'l*'")
 
 	// Ben leaves, and Anna gets his sweep.
@@ -55,6 +55,6 @@ func TestAGroupSharesACoordinator(t *testing.T) {
 		t.Errorf("his running sweep is not named:\n%s", o.Transcript())
 	}
 	server.ok("swath cancel '*' --by ben --yes && swath edit lr-ben --by anna --yes")
-	anna.ok("swath rm lr-ben --yes")
+	anna.await("swath rm lr-ben --yes") // once its trial has stopped
 	anna.ok("swath best lr").WantStdout(t, "x: 1")
 }
