@@ -48,7 +48,7 @@ func TestFromALaptopToTwoWorkers(t *testing.T) {
 	laptop.run("swath ls --coordinator server:7420").WantStderr(t, line("token"))
 	userToken := server.ok(line("token")).Out
 	laptop.ok(withToken("login", userToken))
-	laptop.run(withToken("worker", userToken)).Want(t, 2).WantStderr(t, "the token is for users", "`swath token create`")
+	laptop.run(withToken("worker", userToken)).Want(t, 2).WantStderr(t, "the token is for researchers", "`swath token create`")
 	laptop.run(withToken("login", join)).Want(t, 2).WantStderr(t, "the token is for workers") // and the login stays
 
 	laptop.ok(line("submit @") + " --set dataset=folder:pets --set classes=2 --set epochs=1 --set batch_size=4 --set train_images=0 --set test_images=0")
