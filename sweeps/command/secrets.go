@@ -104,9 +104,10 @@ func (s Secrets) RestoreLines(text, before string) string {
 		if !strings.Contains(line, RedactedValue) {
 			continue
 		}
-		originals := slices.DeleteFunc(slices.Clone(earlier), func(original string) bool { return s.Hide(original) != line })
+		hidden := strings.TrimSpace(line) // a displayed file may have other line endings and indentation
+		originals := slices.DeleteFunc(slices.Clone(earlier), func(original string) bool { return strings.TrimSpace(s.Hide(original)) != hidden })
 		if len(slices.Compact(originals)) == 1 {
-			lines[i] = originals[0]
+			lines[i] = strings.Replace(line, hidden, strings.TrimSpace(originals[0]), 1)
 		}
 	}
 	return strings.Join(lines, "\n")

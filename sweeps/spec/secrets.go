@@ -52,17 +52,26 @@ func RestoreSecrets(source, before []byte) []byte {
 			setup = append(setup, v.value.Value)
 		}
 	}
-	secrets := SecretsIn(before)
 	source = replaceValues(source, func(name string, n *yaml.Node) *yaml.Node {
 		if name == setupItem {
-			return withValue(n, secrets.RestoreLines(command.SecretsOf(nil, setup...).RestoreAssignments(n.Value), strings.Join(setup, "\n")))
+			return withValue(n, command.SecretsOf(nil, setup...).RestoreAssignments(n.Value))
 		}
 		if n.Value != command.RedactedValue {
 			return nil
 		}
 		return known[name]
 	})
-	return []byte(secrets.RestoreLines(string(source), string(before)))
+
+	// A value that the user has replaced must not return elsewhere, where nothing would hide it any longer.
+	current := SecretsIn(source)
+	kept := slices.DeleteFunc(SecretsIn(before), func(v command.Secret) bool { return !slices.Contains(current, v) })
+	source = replaceValues(source, func(name string, n *yaml.Node) *yaml.Node {
+		if name != setupItem {
+			return nil
+		}
+		return withValue(n, kept.RestoreLines(n.Value, strings.Join(setup, "\n")))
+	})
+	return []byte(kept.RestoreLines(string(source), string(before)))
 }
 
 // withValue returns a copy of a scalar with another value; nil if the value is the same.

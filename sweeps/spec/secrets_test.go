@@ -113,6 +113,18 @@ func TestAValueThatEqualsASecretSurvivesAnEdit(t *testing.T) {
 	}
 }
 
+func TestAReplacedSecretDoesNotReturn(t *testing.T) {
+	before := []byte("setup:\r\n  - export HF_TOKEN=hf_oldoldoldold\r\n  - login --token hf_oldoldoldold\r\ndescription: hf_oldoldoldold\r\n")
+	shown, _ := RedactSecrets(before)
+	if got := string(RestoreSecrets(shown, before)); strings.Count(got, "hf_oldoldoldold") != 3 {
+		t.Errorf("an unchanged file becomes\n%s", got)
+	}
+	edited := strings.Replace(string(shown), "(left out)", "hf_newnewnewnew", 1)
+	if got := string(RestoreSecrets([]byte(edited), before)); got != edited {
+		t.Errorf("a file with a new token becomes\n%s", got)
+	}
+}
+
 func TestSetupWithoutSecretsStays(t *testing.T) {
 	source := "setup: |\n  export HF_TOKEN=$(cat ~/.token) API_KEY=\"$MY_KEY\" MAX_TOKENS=4096\n\n  pip install secretstorage==3.3.1\n"
 	if shown, names := RedactSecrets([]byte(source)); len(names) > 0 || string(shown) != source {
