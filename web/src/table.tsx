@@ -273,12 +273,10 @@ function useFrozenRowOrder(
     const old = new Uint8Array(model.rows)
     for (const r of kept.current.rows) old[r] = 1
     const left = kept.current.rows.filter((r) => model.mask[r])
-    const rows = new Int32Array(latestRows.length)
+    const added = latestRows.filter((r) => !old[r])
+    const rows = new Int32Array(left.length + added.length) // while the columns are reloaded, the model may be ahead of latestRows
     rows.set(left)
-    rows.set(
-      latestRows.filter((r) => !old[r]),
-      left.length,
-    )
+    rows.set(added, left.length)
     kept.current.rows = rows
   }
   const { rows } = kept.current
