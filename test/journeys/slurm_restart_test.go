@@ -67,7 +67,7 @@ func TestAttachedRunsRestartTheSlurmCoordinator(t *testing.T) {
 	// A pause outlasts the restart.
 	paused := startNight(first, "p")
 	first.ok("swath pause p")
-	killCoordinator("KILL", first)
+	killCoordinator("KILL", first, second) // either run may have restarted it
 	testutil.WaitUntil(t, "the run to follow its paused sweep again", func() bool {
 		_, later, _ := strings.Cut(paused.Stderr(), "restarting it")
 		return strings.Contains(later, "paused")
