@@ -12,6 +12,7 @@ import (
 	"swath/cli/home"
 	"swath/cli/query"
 	"swath/internal/plural"
+	"swath/proto/wire"
 	"swath/sweeps"
 )
 
@@ -104,7 +105,7 @@ func (a *commands) forEachSweep(ctx context.Context, s *selection, appliesTo fun
 	list, skipped, err := a.selectSweeps(ctx, cl, s, appliesTo)
 	cl.Close()                                              // the changes may need the home's files
 	if hasOnlyNames && errors.Is(err, sweeps.ErrNotFound) { // some may be in the home, and others at the coordinator of a login
-		return a.changeOneByOne(s.names, change)
+		return changeEach(s.names, change)
 	}
 	if err != nil {
 		return err
@@ -115,19 +116,12 @@ func (a *commands) forEachSweep(ctx context.Context, s *selection, appliesTo fun
 	if err := a.confirmOtherOwners(cl, list); err != nil {
 		return err
 	}
-	for _, st := range list {
-		if err := change(string(st.ID)); err != nil {
-			return err
-		}
-	}
-	return nil
+	return changeEach(wire.ConvertAll(list, func(st *sweeps.SweepStatus) string { return string(st.ID) }), change)
 }
 
-// changeOneByOne calls change for each sweep. An answer permits only the sweep that its question has named.
-func (a *commands) changeOneByOne(names []string, change func(sweep string) error) error {
-	isConfirmed := a.Yes
+// changeEach calls change for each name or ID, until one fails.
+func changeEach(names []string, change func(sweep string) error) error {
 	for _, name := range names {
-		a.Yes = isConfirmed
 		if err := change(name); err != nil {
 			return err
 		}
