@@ -71,6 +71,12 @@ const (
 	FeatureChosenObjective Feature = "chosen-objective"
 	// FeatureLeaving says that a worker announces every normal exit, even if it is idle.
 	FeatureLeaving Feature = "announced-exit"
+	// FeatureMeasuredMetrics gives a trial the time and memory that its sweep file names as metrics.
+	FeatureMeasuredMetrics Feature = "measured-metrics"
+	// FeatureSoftTimeLimit is the mapping under time_limit. Workers need not have it.
+	FeatureSoftTimeLimit Feature = "time_limit.soft"
+	// FeatureLogStep is a step that multiplies, under log_uniform_values. Workers need not have it.
+	FeatureLogStep Feature = "log-scale-step"
 )
 
 // Release is the commit of a released version that does not list its features, so that they must be inferred.
@@ -107,7 +113,8 @@ var releaseHistory = []struct {
 func Features() []Feature {
 	return append(Release1d76eb9.Features(), FeatureLinks, FeatureShared, FeatureFileReports, FeatureDerived, FeatureRetryDelay, FeatureIfResume, FeatureSearch2,
 		FeatureOpenObjective, FeatureNestedIfResume, FeatureExtendFresh, FeatureOutputs, FeatureRounding, FeatureResourceExprs, FeatureFinalValues, FeatureSettings, FeatureHandover,
-		FeatureDestinations, FeatureOptionalGPU, FeaturePinnedSeeds, FeatureRedirect, FeatureWideOutput, FeatureDataFiles, FeatureChosenObjective, FeatureLeaving)
+		FeatureDestinations, FeatureOptionalGPU, FeaturePinnedSeeds, FeatureRedirect, FeatureWideOutput, FeatureDataFiles, FeatureChosenObjective, FeatureLeaving,
+		FeatureMeasuredMetrics, FeatureSoftTimeLimit, FeatureLogStep)
 }
 
 // Releases returns the releases that do not list their features, newest first.
