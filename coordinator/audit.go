@@ -68,7 +68,7 @@ func (c *Coordinator) auditEntryForRequest(state *dispatch.State, r request) *sw
 	}
 	a.By, a.At = r.user.name, c.cfg.Now()
 	if a.Target == "" {
-		a.Target = c.reuseKeys[a.Sweep].name
+		a.Target = c.sweepIndex[a.Sweep].name
 	}
 	if len(a.Detail) > maxAuditDetail {
 		cut := maxAuditDetail
@@ -83,7 +83,7 @@ func (c *Coordinator) auditEntryForRequest(state *dispatch.State, r request) *sw
 func (c *Coordinator) auditEntryForEvent(state *dispatch.State, ev dispatch.Event) *sweeps.AuditEntry {
 	switch e := ev.(type) {
 	case dispatch.Submit:
-		if _, repeated := c.reuseKeys[e.Sweep.ID]; repeated {
+		if _, repeated := c.sweepIndex[e.Sweep.ID]; repeated {
 			return nil
 		}
 		return &sweeps.AuditEntry{Command: "submit", Sweep: e.Sweep.ID, Target: e.Sweep.Name}

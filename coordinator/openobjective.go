@@ -13,39 +13,36 @@ import (
 	"swath/sweeps/spec"
 )
 
-// objectiveChooser names the objective of sweeps whose files leave their metric open; see [sweeps.FeatureChosenObjective].
-type objectiveChooser struct{ c *Coordinator }
-
-// answer answers a ChooseObjective effect of the dispatcher, outside the loop.
-func (o objectiveChooser) answer(ctx context.Context, q dispatch.ChooseObjective) {
-	err := o.choose(WithUser(ctx, "swath", sweeps.RoleOwner), string(q.Sweep)) // the name is for the audit log
+// answerObjective answers a ChooseObjective effect of the dispatcher, outside the loop.
+func (c *Coordinator) answerObjective(ctx context.Context, q dispatch.ChooseObjective) {
+	err := c.chooseObjective(WithUser(ctx, "swath", sweeps.RoleOwner), string(q.Sweep)) // the name is for the audit log
 	if ctx.Err() != nil {
 		return // the next coordinator asks again
 	}
 	// After a concurrent edit, the dispatcher asks again.
 	if err != nil && !isNotFound(err) && !errors.Is(err, sweeps.ErrConflict) {
-		o.c.cfg.Log.Warn("cannot choose the objective; hint: name the `metric` in the sweep file", "sweep", q.Sweep, "err", err)
+		c.cfg.Log.Warn("cannot choose the objective; hint: name the `metric` in the sweep file", "sweep", q.Sweep, "err", err)
 	}
-	o.c.enqueueEvent(dispatch.ObjectiveAnswer(q))
+	c.enqueueEvent(dispatch.ObjectiveAnswer(q))
 }
 
-// choose edits the sweep if its objective is open, and its trials suggest one.
-func (o objectiveChooser) choose(ctx context.Context, nameOrID string) error {
-	sw, err := o.c.findSweep(nameOrID)
+// chooseObjective edits the sweep if its file leaves the metric open, and its trials suggest one; see [sweeps.FeatureChosenObjective].
+func (c *Coordinator) chooseObjective(ctx context.Context, nameOrID string) error {
+	sw, err := c.findSweep(nameOrID)
 	if err != nil {
 		return err
 	}
-	parsed, err := o.c.specs.get(sw)
+	parsed, err := c.specs.get(sw)
 	if err != nil || !parsed.spec.CoordinatorChoosesObjective() {
 		return err
 	}
-	trials := func(visit func(*sweeps.Trial) bool) error { return o.c.curves.Trials(sw, visit) }
+	trials := func(visit func(*sweeps.Trial) bool) error { return c.curves.Trials(sw, visit) }
 	choice, err := sweeps.ChooseObjective(trials, parsed.spec.AwaitsObjective())
 	if err != nil || choice.Objective.Name == "" {
 		return err
 	}
 	edit := sweeps.Edit{Source: spec.WithObjective(sw.Source, choice.Objective), File: sw.File, BaseVersion: len(sw.Versions) + 1}
-	_, _, err = o.c.Edit(ctx, string(sw.ID), edit)
+	_, _, err = c.Edit(ctx, string(sw.ID), edit)
 	return err
 }
 
@@ -55,28 +52,28 @@ func (o objectiveChooser) choose(ctx context.Context, nameOrID string) error {
 // Compatibility: needed for releases up to 69bcef0d.
 func isChoiceOfClient(e sweeps.Edit) bool { return e.Resumes && e.BaseVersion == 0 }
 
-// tieWarnings warns if swath chose the objective of a sweep among equally likely metrics, and another of them prefers another winner.
+// tiedObjectiveWarnings warns if swath chose the objective of a sweep among equally likely metrics, and another of them prefers another winner.
 // It reads all trials, so it waits until none is running.
-func (o objectiveChooser) tieWarnings(sw *sweeps.Sweep, file *spec.Spec) sweeps.Warnings {
+func (c *Coordinator) tiedObjectiveWarnings(sw *sweeps.Sweep, file *spec.Spec) sweeps.Warnings {
 	if sw.State == sweeps.SweepRunning {
 		return nil
 	}
-	likely, err := o.c.Files.LikelyFiles(sw, file)
+	likely, err := c.Files.LikelyFiles(sw, file)
 	if err != nil || likely == nil || likely[0].Objective != file.Objective {
 		return nil
 	}
 	var trials []*sweeps.Trial
-	if o.c.curves.Trials(sw, func(t *sweeps.Trial) bool { trials = append(trials, t); return true }) != nil {
+	if c.curves.Trials(sw, func(t *sweeps.Trial) bool { trials = append(trials, t); return true }) != nil {
 		return nil
 	}
-	winner := o.soleWinner(file, trials)
+	winner := c.soleWinner(file, trials)
 	if winner == nil {
 		return nil
 	}
 	winnerTrials := slices.DeleteFunc(slices.Clone(trials), func(t *sweeps.Trial) bool { return !slices.Contains(winner.Configuration.Trials, t.Index) })
 	var preferences []string
 	for _, other := range likely[1:] {
-		best, own := o.soleWinner(other, trials), o.soleWinner(other, winnerTrials)
+		best, own := c.soleWinner(other, trials), c.soleWinner(other, winnerTrials)
 		if best != nil && own != nil && best.Configuration.Mean != own.Configuration.Mean {
 			preferences = append(preferences, fmt.Sprintf("%s prefers trial %d", other.Objective.Name, best.Trial.Index))
 		}
@@ -92,7 +89,7 @@ func (o objectiveChooser) tieWarnings(sw *sweeps.Sweep, file *spec.Spec) sweeps.
 }
 
 // trainingScoreWarnings warns if swath chose a curve that was probably measured on training data. A single value is more often an evaluation.
-func (o objectiveChooser) trainingScoreWarnings(st *sweeps.SweepStatus, file *spec.Spec) sweeps.Warnings {
+func (c *Coordinator) trainingScoreWarnings(st *sweeps.SweepStatus, file *spec.Spec) sweeps.Warnings {
 	name, line := file.Objective.Name, ""
 	if st.ReadFrom != nil {
 		line = st.ReadFrom.Line
@@ -100,7 +97,7 @@ func (o objectiveChooser) trainingScoreWarnings(st *sweeps.SweepStatus, file *sp
 	if !sweeps.LooksLikeTrainingScore(name, line) {
 		return nil
 	}
-	choice, err := o.c.Files.ObjectiveChoice(st.Sweep, file)
+	choice, err := c.Files.ObjectiveChoice(st.Sweep, file)
 	if err != nil || choice.Objective != file.Objective || choice.Trial.Metrics[name].Count < 2 {
 		return nil
 	}
@@ -112,8 +109,8 @@ func (o objectiveChooser) trainingScoreWarnings(st *sweeps.SweepStatus, file *sp
 }
 
 // soleWinner returns the best configuration of some trials; nil unless there is exactly one.
-func (o objectiveChooser) soleWinner(file *spec.Spec, trials []*sweeps.Trial) *analysis.Winner {
-	winners := analysis.Rank(file, o.c.toResultRows(file, trials)).SelectWinners("")
+func (c *Coordinator) soleWinner(file *spec.Spec, trials []*sweeps.Trial) *analysis.Winner {
+	winners := analysis.Rank(file, c.toResultRows(file, trials)).SelectWinners("")
 	if len(winners) != 1 || winners[0].Configuration == nil {
 		return nil
 	}

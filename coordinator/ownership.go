@@ -52,7 +52,7 @@ func (u user) checkChange(sweep, owner string) error {
 }
 
 // checkOwner applies the rule in the loop, to a request with this audit log entry. The sweep may have changed hands since the command began.
-func (r request) checkOwner(known reuseKeys, entry *sweeps.AuditEntry) error {
+func (r request) checkOwner(known sweepIndex, entry *sweeps.AuditEntry) error {
 	if entry == nil {
 		return nil
 	}
@@ -79,7 +79,7 @@ func (c *Coordinator) findSweepToChange(ctx context.Context, nameOrID string) (*
 }
 
 // CheckSweepID returns an error if a submission or an upload has the ID of a sweep that the user's role may not change.
-func CheckSweepID(ctx context.Context, c *Coordinator, id sweeps.SweepID) error {
+func (c *Coordinator) CheckSweepID(ctx context.Context, id sweeps.SweepID) error {
 	if sw, err := c.findSweepToChange(ctx, string(id)); sw != nil && !errors.Is(err, sweeps.ErrNotOwner) {
 		return err
 	}

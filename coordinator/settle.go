@@ -76,7 +76,7 @@ func (c *Coordinator) resumeSettling(ctx context.Context, id sweeps.SweepID) err
 		if err != nil || len(round) == 0 {
 			return err
 		}
-		defer renewProjectBackup(ctx, c, sw)()
+		defer c.renewProjectBackup(ctx, sw)()
 		if err := c.applyEvent(ctx, dispatch.Rerun{Submit: dispatch.Submit{Sweep: sw, Plan: parsed.plan, Policy: parsed.policy()}, NewTrials: round}); err != nil {
 			return err
 		}

@@ -18,7 +18,7 @@ func (c *Coordinator) Submit(ctx context.Context, s sweeps.Submission) (*sweeps.
 	if s.ID == "" {
 		return nil, fmt.Errorf("%w: a submission needs an id", sweeps.ErrInvalid)
 	}
-	if err := CheckSweepID(ctx, c, s.ID); err != nil {
+	if err := c.CheckSweepID(ctx, s.ID); err != nil {
 		return nil, err
 	}
 	var parsed *parsedSpec
@@ -103,7 +103,7 @@ func (c *Coordinator) Pause(ctx context.Context, nameOrID string, now bool) (*sw
 // Resume ends a pause.
 func (c *Coordinator) Resume(ctx context.Context, nameOrID string) (*sweeps.SweepStatus, error) {
 	if sw, err := c.findSweepToChange(ctx, nameOrID); err == nil && !sw.State.Terminal() {
-		defer renewProjectBackup(ctx, c, sw)()
+		defer c.renewProjectBackup(ctx, sw)()
 	}
 	return c.applyToSweep(ctx, nameOrID, "resumed", func(id sweeps.SweepID) dispatch.Event { return dispatch.Resume{Sweep: id} })
 }
@@ -158,7 +158,7 @@ func (c *Coordinator) applyWithCurrentRecord(ctx context.Context, sw *sweeps.Swe
 	first := event(sw)
 	switch first.(type) {
 	case dispatch.Rerun, dispatch.Edit:
-		defer renewProjectBackup(ctx, c, sw)()
+		defer c.renewProjectBackup(ctx, sw)()
 	}
 	err := c.applyEvent(ctx, first)
 	if err == nil || sw.State.Terminal() {
@@ -171,7 +171,7 @@ func (c *Coordinator) applyWithCurrentRecord(ctx context.Context, sw *sweeps.Swe
 }
 
 // renewProjectBackup renews the backup of a sweep that has stopped, before an event that may start trials. Call finish after the event.
-func renewProjectBackup(ctx context.Context, c *Coordinator, sw *sweeps.Sweep) (finish func()) {
+func (c *Coordinator) renewProjectBackup(ctx context.Context, sw *sweeps.Sweep) (finish func()) {
 	backups, id := c.cfg.ProjectBackups, sw.ID
 	if backups == nil {
 		return func() {}
@@ -183,7 +183,7 @@ func renewProjectBackup(ctx context.Context, c *Coordinator, sw *sweeps.Sweep) (
 	return func() {
 		if current, err := c.findSweep(string(id)); err == nil && current.State.Terminal() {
 			backups.EndRenewal(id)
-			backups.Annotate(&sweeps.SweepStatus{Sweep: current}, false)
+			backups.ReportAndPrune(&sweeps.SweepStatus{Sweep: current}, false)
 		}
 	}
 }

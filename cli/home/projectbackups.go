@@ -113,6 +113,6 @@ func (c *Client) IsActive(ctx context.Context, id sweeps.SweepID) bool {
 
 func (c *Client) annotate(st *sweeps.SweepStatus) {
 	if c.home != "" && !c.isRenewing && !st.AllWarnings.Has(sweeps.WarnReplacedFiles) {
-		projectbackup.Open(c.home).Annotate(st, c.Offline)
+		projectbackup.Open(c.home).ReportAndPrune(st, c.Offline)
 	}
 }

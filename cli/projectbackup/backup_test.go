@@ -123,7 +123,7 @@ func (f *fixture) status(state sweeps.SweepState, end time.Time, warnings ...swe
 func (f *fixture) statusOf(id sweeps.SweepID, state sweeps.SweepState, end time.Time, warnings ...sweeps.Warning) sweeps.Warnings {
 	sw := &sweeps.Sweep{ID: id, Name: "train", WorkDir: f.project.WorkDir, State: state, Ended: end}
 	st := &sweeps.SweepStatus{Sweep: sw, AllWarnings: warnings}
-	f.Annotate(st, false)
+	f.ReportAndPrune(st, false)
 	return st.AllWarnings
 }
 

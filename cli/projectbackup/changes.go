@@ -20,9 +20,9 @@ import (
 // pruneMu lets a query wait for the comparison that the end of a sweep has started. Comparisons of several processes only repeat work.
 var pruneMu sync.Mutex
 
-// Annotate adds the note about replaced files to a status, and withdraws the warnings about lost models that have a copy. If the sweep has
+// ReportAndPrune adds the note about replaced files to a status, and withdraws the warnings about lost models that have a copy. If the sweep has
 // ended, it first drops the copies of unchanged files. isInterrupted says that no coordinator runs the sweep.
-func (s Store) Annotate(st *sweeps.SweepStatus, isInterrupted bool) {
+func (s Store) ReportAndPrune(st *sweeps.SweepStatus, isInterrupted bool) {
 	isIdle := hasStopped(st.Sweep, isInterrupted) // otherwise, comparing would slow down the trials
 	if !isIdle && !st.AllWarnings.Has(sweeps.WarnReplacedModel) {
 		return

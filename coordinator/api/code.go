@@ -40,7 +40,7 @@ func (s *codeService) FindData(ctx context.Context, r *pb.FindDataRequest) (*pb.
 	if r.GetSweepId() == "" {
 		return nil, fmt.Errorf("%w: a data request must specify the sweep that needs it", sweeps.ErrInvalid)
 	}
-	if err := coordinator.CheckSweepID(ctx, s.c, sweeps.SweepID(r.GetSweepId())); err != nil {
+	if err := s.c.CheckSweepID(ctx, sweeps.SweepID(r.GetSweepId())); err != nil {
 		return nil, err
 	}
 	found, err := s.c.Files.FindData(sweeps.SweepID(r.GetSweepId()), sweeps.Data{Digest: r.GetDigest(), Source: r.GetSource(), Stamp: r.GetStamp()})
@@ -79,7 +79,7 @@ func (s *codeService) receiveCode(stream grpc.BidiStreamingServer[pb.UploadCodeR
 	if begin.GetSweepId() == "" {
 		return fmt.Errorf("%w: the first message of an upload must specify the sweep and describe the directory", sweeps.ErrInvalid)
 	}
-	if err := coordinator.CheckSweepID(withCallingUser(stream.Context()), s.c, sweeps.SweepID(begin.GetSweepId())); err != nil {
+	if err := s.c.CheckSweepID(withCallingUser(stream.Context()), sweeps.SweepID(begin.GetSweepId())); err != nil {
 		return err
 	}
 	u, err := s.c.Files.BeginDataUpload(stream.Context(), sweeps.SweepID(begin.GetSweepId()), begin.GetCode().GetDigest(), begin.GetCode().GetSize())

@@ -19,7 +19,7 @@ type bench struct {
 
 func newBench(b *testing.B) *bench {
 	cfg := DefaultConfig()
-	cfg.FailFast, cfg.Quarantine, cfg.Backoff = 0, 0, 0
+	cfg.FailFast, cfg.SuspendAfter, cfg.Backoff = 0, 0, 0
 	return &bench{State: New(cfg), b: b, now: time.Unix(0, 0)}
 }
 

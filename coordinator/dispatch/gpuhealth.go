@@ -80,7 +80,7 @@ func (s *State) updateGPUStreak(sw *sweep, w *worker, id string, t *sweeps.Trial
 		fault.Scope = sweeps.FaultForSweep
 	case sw.policy.BuiltIn && strings.Contains(fault.Error, sweeps.SelfCheckFailed):
 		fault.Scope = sweeps.FaultForEveryone
-	case fault.Failures >= s.cfg.Quarantine && deviceErrors().MatchString(fault.Error):
+	case fault.Failures >= s.cfg.SuspendAfter && deviceErrors().MatchString(fault.Error):
 		fault.Scope = sweeps.FaultForUser
 	default:
 		fault.Scope = sweeps.FaultForSweep

@@ -160,7 +160,7 @@ func newSim(seed uint64, trace func(string, ...any)) *sim {
 		Lease: 10 * time.Second, Backoff: time.Second, BackoffMax: 20 * time.Second,
 		// Mostly no bound on losses: the simulation's machines die more often than any fleet's.
 		MaxLosses: []int{unlimited, unlimited, 2, 3}[s.rng.IntN(4)], MaxPreemptions: []int{unlimited, 3}[s.rng.IntN(2)], ScanLimit: 1 + s.rng.IntN(50),
-		FailFast: s.rng.IntN(6), Quarantine: s.rng.IntN(5), LookAhead: 1 + s.rng.IntN(20),
+		FailFast: s.rng.IntN(6), SuspendAfter: s.rng.IntN(5), LookAhead: 1 + s.rng.IntN(20),
 		Linger:  time.Second,
 		Backlog: []time.Duration{0, 200 * time.Millisecond, 5 * time.Second, 20 * time.Second}[s.rng.IntN(4)],
 	}

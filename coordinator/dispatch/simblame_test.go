@@ -61,7 +61,7 @@ func (s *sim) checkBlame(ev Event) {
 		s.checkGPUFaults(ev, sw.Sweep)
 	}
 	for _, w := range s.state.sortedWorkers {
-		if w.blamed && (s.cfg.Quarantine == 0 || s.countUsersFailedBy(w.ID) < 2) {
+		if w.blamed && (s.cfg.SuspendAfter == 0 || s.countUsersFailedBy(w.ID) < 2) {
 			s.failf("%T: worker %s is drained without the proofs of two users: %s", ev, w.ID, w.cordonReason)
 		}
 	}
@@ -70,7 +70,7 @@ func (s *sim) checkBlame(ev Event) {
 func (s *sim) checkExclusions(ev Event, sw *sweeps.Sweep) {
 	for i, x := range sw.Exclusions {
 		isRepeated := slices.ContainsFunc(sw.Exclusions[:i], func(other sweeps.Exclusion) bool { return other.Worker == x.Worker })
-		if isRepeated || s.cfg.Quarantine == 0 {
+		if isRepeated || s.cfg.SuspendAfter == 0 {
 			s.failf("%T: sweep %s has the exclusions %+v", ev, sw.ID, sw.Exclusions)
 		}
 		justifies := func(failure witnessedEnd) bool {
@@ -91,7 +91,7 @@ func (s *sim) checkGPUFaults(ev Event, sw *sweeps.Sweep) {
 			isInScope := failure.Sweep == sw.ID || f.Scope != sweeps.FaultForSweep
 			return isInScope && s.provesGPUFault(failure, f.Device)
 		}
-		if s.cfg.Quarantine == 0 || !slices.ContainsFunc(s.witness.failures, justifies) {
+		if s.cfg.SuspendAfter == 0 || !slices.ContainsFunc(s.witness.failures, justifies) {
 			s.failf("%T: sweep %s has the GPU fault %+v without a proof", ev, sw.ID, f)
 		}
 	}

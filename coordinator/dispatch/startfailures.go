@@ -120,7 +120,7 @@ func (s *State) mayStillStartTrials(sw *sweep, w *worker) bool {
 // deservesAnotherWorker reports whether a trial that w could not start must not fail yet, because another worker holds or has finished
 // other trials. Otherwise, a few broken workers would use up its attempts.
 func (s *State) deservesAnotherWorker(now time.Time, sw *sweep, w *worker, t *sweeps.Trial) bool {
-	tracksStartFailures := s.cfg.Quarantine > 0 && len(t.Machines) == 0 && !sw.startDependsOnTrial
+	tracksStartFailures := s.cfg.SuspendAfter > 0 && len(t.Machines) == 0 && !sw.startDependsOnTrial
 	if !tracksStartFailures || !lostBeforeStart(t) || !w.leaseEnd.After(now) {
 		return false
 	}
