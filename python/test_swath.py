@@ -29,7 +29,7 @@ import warnings
 from pathlib import Path
 
 import swath
-from swath import _function, _travel
+from swath import _call, _function, _travel
 
 TRAINER = """
 import sys
@@ -431,6 +431,12 @@ class Objectives(InDirectory):
         self.assertEqual(first, second)
         self.assertNotEqual(first, draws(seed=1)[0])
         self.assertEqual(7.0, draws(include=[{"x": 7.0}])[0])
+
+    def test_repetitions_are_counted_with_a_step_that_multiplies(self):
+        log = {"distribution": "log_uniform_values"}
+        self.assertEqual(4, _call._count_grid_values({"min": 1e-5, "max": 1e-2, "step": 10, **log}))
+        self.assertEqual(3, _call._count_grid_values({"min": 16, "max": 127, "step": 2, **log}))
+        self.assertEqual(4, _call._count_grid_values({"min": 2, "max": 8, "step": 2}))
 
     def test_grid(self):
         def objective(trial):

@@ -295,7 +295,10 @@ class Call:
 def _count_grid_values(parameter: Mapping[str, Any]) -> int:
     if "values" in parameter or "min" not in parameter:
         return len(parameter.get("values", [0]))
-    return int((parameter["max"] - parameter["min"]) / parameter.get("step", 1) + 1e-9) + 1
+    low, high, step = parameter["min"], parameter["max"], parameter.get("step", 1)
+    is_factor = parameter.get("distribution") == "log_uniform_values" and step > 1 and 0 < low < high
+    steps = math.log(high / low, step) if is_factor else (high - low) / step
+    return int(steps + 1e-9) + 1
 
 
 def _resolve_optuna_aliases(arguments: Mapping[str, Any]) -> dict[str, Any]:

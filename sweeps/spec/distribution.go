@@ -97,7 +97,11 @@ func (d *decoder) decodeContinuous(p *param, dist Distribution, keys map[string]
 	}
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		if key != "distribution" && !slices.Contains(allowedKeys, key) {
-			d.errorf(keys[key].at, "%s of parameter %q does not apply to distribution %s, which takes %s", key, p.name(), dist, strings.Join(allowedKeys, ", "))
+			hint := ""
+			if key == "step" && strings.Contains(string(dist), "log_uniform") {
+				hint = "; hint: for a list on a log scale, write {min: 16, max: 512, step: 2, distribution: log_uniform_values}"
+			}
+			d.errorf(keys[key].at, "%s of parameter %q does not apply to distribution %s, which takes %s%s", key, p.name(), dist, strings.Join(allowedKeys, ", "), hint)
 			return
 		}
 	}
@@ -124,7 +128,7 @@ func (d *decoder) decodeContinuous(p *param, dist Distribution, keys map[string]
 		d.reportUnorderedBounds(keys["min"].value, name, arguments["min"], arguments["max"])
 		return
 	case strings.HasSuffix(string(dist), "_values") && p.lo <= 0:
-		d.errorf(keys["min"].value, "%s: min %s of %s must be greater than 0", name, arguments["min"].text, dist)
+		d.reportNonPositiveMin(keys["min"].value, name, arguments["min"], dist)
 		return
 	case p.sigma <= 0 || p.a <= 0 || p.b <= 0 || p.q.f <= 0:
 		d.errorf(keys["distribution"].value, "parameter %q: sigma, a, b and q must be greater than 0", name)

@@ -115,6 +115,9 @@ func (s *Spec) findRequiredFeatures(given keyLookup) (n requiredFeatures) {
 			addFeature(&n.worker, sweeps.FeatureDerived)
 		}
 	}
+	if slices.ContainsFunc(s.Space.params, func(p *param) bool { return p.hasLogStep }) {
+		addFeature(&n.coordinator, sweeps.FeatureLogStep)
+	}
 	// A worker that parses the file itself rejects these keys of metrics and parameters, and bayes without metric.
 	// Compatibility: needed for releases up to 91d8aa0.
 	hasResultRules := slices.ContainsFunc(s.Metrics, func(m sweeps.MetricRule) bool { return !m.Aggregation().UsesBestValue() })

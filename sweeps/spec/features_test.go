@@ -27,6 +27,10 @@ func TestFeaturesOfFile(t *testing.T) {
 		{"parameters: {g: {parameters: {from: {value: '${resume}'}}}}", "", "${resume}"},
 		{"parameters: {resume: {value: 1}}\ncommand: [sh, '${resume}']", "", ""},
 		{"parameters: {x: {values: [1, 2], role: tune}}", "", "tasks"},
+		{"parameters: {x: {min: 1, max: 4, step: 2}}", "", ""},
+		{"parameters: {g: {parameters: {x: {min: 1, max: 4, step: 2, distribution: log_uniform_values}}}}", "log-scale-step", ""},
+		{"parameters: {x: {min: 1, max: 2, step: 2, distribution: log_uniform_values}, y: {values: [1, 2]}}\nzip: [x, y]", "zip, log-scale-step", ""},
+		{"parameters: {x: {min: 1, max: 4, step: 2, distribution: log_uniform_values}}\nbaseline: {x: 3}", "baseline, log-scale-step", ""},
 	} {
 		s, err := Parse([]byte("method: grid\nprogram: t.py\nmetric: {name: loss}\n"+c.keys), "s.yaml")
 		if err != nil {

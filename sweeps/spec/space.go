@@ -66,6 +66,7 @@ type param struct {
 	kind         valueKind
 	rungs        int    // for the budget's parameter: how many values it has; other code sees a constant
 	boundsInFile string // for display; empty for values that are listed
+	hasLogStep   bool   // the values come from a step that multiplies
 
 	mu, sigma, a, b         float64   // parameters of the distributions that have them
 	q                       number    // for a distribution with rounding: values are multiples of it

@@ -1,26 +1,30 @@
 package spec
 
 import (
+	"math"
 	"math/big"
+	"slices"
 	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
 	"swath/sweeps"
+	"swath/sweeps/pyformat"
 )
 
 // maxSteps limits the values of a range with a step, because they are kept as a list.
 const maxSteps = 10_000
 
 // decodeSteppedRange decodes a range with a step as the list of its values. It computes with exact decimal fractions, so that
-// three steps of 0.1 are 0.3.
+// three steps of 0.1 are 0.3. Under log_uniform_values, the step is a factor.
 func (d *decoder) decodeSteppedRange(p *param, dist Distribution, minimum, maximum *yaml.Node, step entry) {
 	name := p.name()
-	if dist != "" && dist != Uniform && dist != IntUniform {
+	if !slices.Contains([]Distribution{"", Uniform, IntUniform, LogUniform}, dist) {
 		d.errorf(step.at, "step of parameter %q cannot be combined with distribution %s; hint: remove one of them", name, dist)
 		return
 	}
+	p.hasLogStep = dist == LogUniform
 	lo, ok := d.decodeNumber(minimum, "min of parameter "+strconv.Quote(name))
 	hi, ok2 := d.decodeNumber(maximum, "max of parameter "+strconv.Quote(name))
 	stepSize, ok3 := d.decodeNumber(step.value, "step of parameter "+strconv.Quote(name))
@@ -28,6 +32,12 @@ func (d *decoder) decodeSteppedRange(p *param, dist Distribution, minimum, maxim
 		return
 	}
 	switch {
+	case p.hasLogStep && stepSize.f <= 1:
+		d.errorf(step.value, "step of parameter %q is a factor under log_uniform_values, so it must be greater than 1, not %s; hint: step: 2 doubles each value", name, stepSize.text)
+		return
+	case p.hasLogStep && lo.f <= 0:
+		d.reportNonPositiveMin(minimum, name, lo, dist)
+		return
 	case stepSize.f <= 0:
 		d.errorf(step.value, "step of parameter %q must be greater than 0, not %s", name, stepSize.text)
 		return
@@ -35,19 +45,17 @@ func (d *decoder) decodeSteppedRange(p *param, dist Distribution, minimum, maxim
 		d.reportUnorderedBounds(minimum, name, lo, hi)
 		return
 	}
-	from := lo.rational()
-	width := stepSize.rational()
-	steps := new(big.Rat).Sub(hi.rational(), from)
-	steps.Quo(steps, width)
-	last := new(big.Int).Quo(steps.Num(), steps.Denom())
-	if !last.IsInt64() || last.Int64() >= maxSteps {
-		d.errorf(step.value, "%s: the range %s to %s with step %s has more than %d values; hint: increase or remove the step", name, lo.text, hi.text, stepSize.text, maxSteps)
-		return
+	from, to, stride := lo.rational(), hi.rational(), stepSize.rational()
+	next := new(big.Rat).Add
+	if p.hasLogStep {
+		next = roundedProduct
 	}
-	isInteger := from.IsInt() && width.IsInt() && !strings.Contains(resolveAlias(minimum).Value+resolveAlias(step.value).Value, ".")
-	for i := range last.Int64() + 1 {
-		v := new(big.Rat).Mul(width, new(big.Rat).SetInt64(i))
-		v.Add(v, from)
+	isInteger := from.IsInt() && stride.IsInt() && !strings.Contains(resolveAlias(minimum).Value+resolveAlias(step.value).Value, ".")
+	for v := from; v.Cmp(to) <= 0; v = next(v, stride) {
+		if len(p.values) == maxSteps {
+			d.errorf(step.value, "%s: the range %s to %s with step %s has more than %d values; hint: increase or remove the step", name, lo.text, hi.text, stepSize.text, maxSteps)
+			return
+		}
 		if isInteger && v.Num().IsInt64() {
 			p.values = append(p.values, v.Num().Int64())
 			continue
@@ -61,7 +69,20 @@ func (d *decoder) decodeSteppedRange(p *param, dist Distribution, minimum, maxim
 		p.values = append(p.values, c)
 	}
 	p.dist, p.distinct, p.kind = Categorical, p.values, commonKind(p.values)
-	p.boundsInFile = lo.displayText() + " to " + hi.displayText() + ", step " + stepSize.displayText()
+	if !p.hasLogStep { // "step 2" would read as a difference, so these values are listed
+		p.boundsInFile = lo.displayText() + " to " + hi.displayText() + ", step " + stepSize.displayText()
+	}
+}
+
+// roundedProduct returns a product with no more decimals than a float64 holds. Exact powers of a factor such as 1.001 would grow to
+// thousands of digits, which is slow.
+func roundedProduct(a, b *big.Rat) *big.Rat {
+	product := new(big.Rat).Mul(a, b)
+	f, _ := product.Float64()
+	if product.IsInt() || math.IsInf(f, 0) {
+		return product
+	}
+	return number{f: f, text: pyformat.Str(f)}.rational()
 }
 
 // rational returns the number as the exact decimal fraction that the file has.

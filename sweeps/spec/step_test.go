@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"reflect"
 	"slices"
 	"testing"
 
@@ -33,6 +34,31 @@ func TestStep(t *testing.T) {
 		}
 		if len(tried) != len(want) {
 			t.Errorf("%s tries %d values of %d", method, len(tried), len(want))
+		}
+	}
+}
+
+// Apart from its feature, a step that multiplies is the same as its list, so searches, figures and advice treat both alike.
+func TestLogStepEqualsItsList(t *testing.T) {
+	for bounds, list := range map[string]string{
+		"min: 16, max: 512, step: 2":                      "16, 32, 64, 128, 256, 512",
+		"min: 16, max: 127, step: 2":                      "16, 32, 64",
+		"min: 1e-5, max: 1e-2, step: 10":                  "1e-5, 1e-4, 1e-3, 1e-2",
+		"min: 0.1, max: 2.7, step: 3":                     "0.1, 0.3, 0.9, 2.7",
+		"min: 0.1, max: 10, step: 10":                     "0.1, 1.0, 10.0",
+		"min: 1.0, max: 4, step: 2":                       "1.0, 2.0, 4.0",
+		"min: 4, max: 9, step: 1.5":                       "4.0, 6.0, 9.0",
+		"min: 1, max: 2, step: 3":                         "1",
+		"min: 1e-300, max: 1e308, step: 1e300":            "1e-300, 1.0, 1e300",
+		"min: 3, max: 4e18, step: 1073741825":             "3, 3221225475, 3458764520262991875",
+		"min: 9.313225746154785e-10, max: 1, step: 32768": "9.313225746154785e-10, 3.0517578125e-05, 1.0",
+	} {
+		const head = "program: a\nmethod: grid\nparameters:\n  x: "
+		got := mustRead(t, head+"{"+bounds+", distribution: log_uniform_values}").spec.Space.params[0]
+		want := mustRead(t, head+"{values: ["+list+"]}").spec.Space.params[0]
+		want.hasLogStep = true
+		if !reflect.DeepEqual(got, want) {
+			t.Errorf("%s gives\n%+v, want\n%+v", bounds, got, want)
 		}
 	}
 }

@@ -21,7 +21,7 @@ func TestAnInvalidValueAndABrokenWorker(t *testing.T) {
 	l := newLab(t, "healthy", "breaking")
 	laptop, healthy, breaking := l.laptop, l.servers[0], l.servers[1]
 	head, _, _ := strings.Cut(strings.Replace(readmeFile(t), "method: bayes", "method: grid", 1), "parameters:")
-	laptop.write("project/sweep.yaml", head+"parameters:\n  lr: {values: [1e-4, 0.0, 1e-2, 1e-1]}\n  width: {values: [8, 16, 32, 64, 128]}\n")
+	laptop.write("project/sweep.yaml", head+"parameters:\n  lr: {values: [1e-4, 0.0, 1e-2, 1e-1]}\n  width: {min: 8, max: 128, step: 2, distribution: log_uniform_values}\n")
 	const firstInvalid, afterInvalid = 5, 10 // lr varies slowest
 	breaking.write("breaks-at", strconv.Itoa(afterInvalid))
 	laptop.ok("swath up healthy breaking --slots 1")
