@@ -13,6 +13,7 @@ type accumulator struct {
 	trials       int // the number of trials behind the numbers if they are means; 0 if each number is one trial
 	first        float64
 	sum, squares float64 // of the differences from first, so that equal numbers have a deviation of exactly 0
+	total        float64 // of the numbers themselves
 	low, high    float64
 	values       []float64 // kept only for the median and the quartiles
 }
@@ -23,6 +24,7 @@ func (a *accumulator) add(v float64, keep bool) {
 		a.first, a.low, a.high = v, v, v
 	}
 	a.count++
+	a.total += v
 	if v < a.low { // min and max are slower, because they handle NaN
 		a.low = v
 	}
@@ -55,6 +57,7 @@ var quantileAggregates = map[string]float64{"q1": 0.25, "median": 0.5, "q3": 0.7
 // are too few numbers.
 var aggregates = map[string]func(*accumulator) float64{
 	"count":  func(a *accumulator) float64 { return float64(cmp.Or(a.trials, a.count)) },
+	"sum":    func(a *accumulator) float64 { return a.total },
 	"mean":   (*accumulator).mean,
 	"sd":     (*accumulator).sd,
 	"ci":     func(a *accumulator) float64 { return intervalHalfWidth(a.sd(), a.count) },

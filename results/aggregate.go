@@ -19,6 +19,7 @@ type groupState struct {
 	keyValues []value
 	trials    int
 	numbers   []accumulator // for each field in grouping.inputs: the finite numbers of finished trials
+	sums      []accumulator // for each field in grouping.summands: the finite numbers of all trials
 	cells     []value       // the output row, filled in after the scan
 }
 
@@ -66,6 +67,7 @@ func (g *grouping) scanGroups(q query, s *Selection, includeStopped bool) (hasRe
 	infeasible := 0
 	stopped := 0
 	lacking := make([]int, len(g.inputs))
+	lackingSummands := make([]int, len(g.summands))
 	copies, err := s.findReusedResults()
 	if err != nil {
 		return false, err
@@ -83,6 +85,13 @@ func (g *grouping) scanGroups(q query, s *Selection, includeStopped bool) (hasRe
 		}
 		trials++
 		group.trials++
+		for i := range g.summands { // a trial costs time and money, however it ends
+			if v := g.summands[i].get(c).floatOrNaN(); isFinite(v) {
+				group.sums[i].add(v, false)
+			} else {
+				lackingSummands[i]++
+			}
+		}
 		if agg.batch.finishedCode == 0 || agg.batch.states[c.row] != agg.batch.finishedCode {
 			unfinished++
 			return true
@@ -118,13 +127,10 @@ func (g *grouping) scanGroups(q query, s *Selection, includeStopped bool) (hasRe
 	}
 	s.Hints = append(s.Hints, copies.hints()...)
 	if stopped > 0 && slices.ContainsFunc(g.inputs, func(f field) bool { return f.dependsOnTrainingLength() }) {
-		effect := "their results are left out"
-		if g.hasTrialCount() {
-			effect = "count only in count()"
-		}
+		effect := g.describeOmission("their results are left out")
 		s.Hints = append(s.Hints, strconv.Itoa(stopped)+" of "+strconv.Itoa(trials-unfinished)+" finished trials were stopped early, and "+effect+"; to compare all, use a step that all reached, as in loss.at(3)")
 	}
-	s.Hints = append(s.Hints, g.omissionHints(trials, unfinished, lacking)...)
+	s.Hints = append(s.Hints, g.omissionHints(trials, unfinished, lacking, lackingSummands)...)
 	if err := g.weighConfigurationsEqually(q, s, &agg); err != nil {
 		return false, err
 	}
@@ -197,7 +203,7 @@ func (g *grouping) weighConfigurationsEqually(q query, s *Selection, agg *aggreg
 		return cmp.Or(readErr, err)
 	}
 	if agg.useConfigurationMeans(byConfiguration.groups) {
-		s.Hints = append(s.Hints, "some configurations have more seeds than others, so each counts once, with the mean of its seeds, except in count, min and max")
+		s.Hints = append(s.Hints, "some configurations have more seeds than others, so each counts once, with the mean of its seeds, except in count, sum, min and max")
 	}
 	return nil
 }
@@ -323,7 +329,7 @@ func (a *aggregator) groupOf(c Cursor) (*groupState, error) {
 		if len(a.groups) == maxGroups {
 			return nil, invalidf("--group-by %s makes more than %d groups\nhint: group by columns with fewer values, or select fewer trials with --where", strings.Join(a.columnNames()[:len(a.keyFields)], ","), maxGroups)
 		}
-		group = &groupState{numbers: make([]accumulator, len(a.inputs))}
+		group = &groupState{numbers: make([]accumulator, len(a.inputs)), sums: make([]accumulator, len(a.summands))}
 		for _, f := range a.keyFields {
 			group.keyValues = append(group.keyValues, f.get(c))
 		}

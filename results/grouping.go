@@ -2,6 +2,7 @@ package results
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"slices"
 	"strconv"
@@ -18,7 +19,8 @@ const maxGroups = 100_000
 type grouping struct {
 	keyFields      []field
 	columns        []aggregate
-	inputs         []field // the fields that the aggregates are computed from, without duplicates
+	inputs         []field // the fields that the aggregates other than sums are computed from, without duplicates
+	summands       []field // the fields of the sums, which count all trials
 	needsQuantiles []bool  // whether the median or a quartile of the field is needed
 	order          []groupKey
 	isDefault      bool // the question names no aggregates
@@ -28,7 +30,7 @@ type grouping struct {
 type aggregate struct {
 	name     string // as in mean(loss)
 	function string
-	input    int // index in grouping.inputs; -1 for count(), which counts trials
+	input    int // index in grouping.inputs, or in grouping.summands for a sum; -1 for count(), which counts trials
 }
 
 // TrialCount is the name of the aggregate that counts all trials of a group, with or without a result.
@@ -172,6 +174,11 @@ func (g *grouping) parseAggregate(text string, fields Fields) (aggregate, error)
 		f = bestUnlessDivergedField(f.key.Name)
 		f.name = name
 	}
+	name := function + "(" + f.name + ")"
+	if function == "sum" {
+		g.summands = append(g.summands, f)
+		return aggregate{name: name, function: function, input: len(g.summands) - 1}, nil
+	}
 	at := slices.IndexFunc(g.inputs, func(other field) bool { return other.name == f.name })
 	if at < 0 {
 		at = len(g.inputs)
@@ -180,7 +187,7 @@ func (g *grouping) parseAggregate(text string, fields Fields) (aggregate, error)
 	}
 	_, needsAll := quantileAggregates[function]
 	g.needsQuantiles[at] = g.needsQuantiles[at] || needsAll
-	return aggregate{name: function + "(" + f.name + ")", function: function, input: at}, nil
+	return aggregate{name: name, function: function, input: at}, nil
 }
 
 // columnNames returns the names of all columns.
@@ -218,7 +225,7 @@ func (g *grouping) parseSortKeys(keys string, a *Answer) error {
 	if len(g.order) == 0 && a.Objective.Name != "" {
 		objectiveNames := []string{a.Fields.metricColumn(a.Objective.Name).Name(), qualifiedName(nsMetrics, a.Objective.Name), qualifiedName(nsBest, a.Objective.Name)}
 		at := slices.IndexFunc(g.columns, func(c aggregate) bool {
-			return c.input >= 0 && slices.Contains(objectiveNames, g.inputs[c.input].name) && slices.Contains([]string{"mean", "median", "min", "max"}, c.function)
+			return slices.Contains([]string{"mean", "median", "min", "max"}, c.function) && slices.Contains(objectiveNames, g.inputs[c.input].name)
 		})
 		if at >= 0 {
 			g.order = append(g.order, groupKey{column: len(g.keyFields) + at, descending: a.Objective.Goal == sweeps.Maximize})
@@ -230,14 +237,25 @@ func (g *grouping) parseSortKeys(keys string, a *Answer) error {
 	return nil
 }
 
-// omissionHints describes the trials that the aggregates leave out.
-func (g *grouping) omissionHints(trials, unfinished int, lacking []int) (notes []string) {
-	if unfinished > 0 && len(g.inputs) > 0 {
-		effect := ", and are left out"
-		if g.hasTrialCount() {
-			effect = ": count() counts them, the other columns leave them out"
+// describeOmission names the columns that still count an omitted trial. If there are none, it returns the given text.
+func (g *grouping) describeOmission(otherwise string) string {
+	var names []string
+	for _, c := range g.columns {
+		if c.name == TrialCount || c.function == "sum" {
+			names = append(names, c.name)
 		}
-		notes = append(notes, strconv.Itoa(unfinished)+" of "+strconv.Itoa(trials)+" trials did not finish"+effect)
+	}
+	if names == nil {
+		return otherwise
+	}
+	return "count only in " + strings.Join(names, ", ")
+}
+
+// omissionHints describes the trials that the aggregates leave out. lacking and lackingSummands count the trials without a value of each
+// input and summand.
+func (g *grouping) omissionHints(trials, unfinished int, lacking, lackingSummands []int) (notes []string) {
+	if unfinished > 0 && len(g.inputs) > 0 {
+		notes = append(notes, strconv.Itoa(unfinished)+" of "+strconv.Itoa(trials)+" trials did not finish, and "+g.describeOmission("are left out"))
 	}
 	for i, n := range lacking {
 		why := ""
@@ -246,6 +264,11 @@ func (g *grouping) omissionHints(trials, unfinished int, lacking []int) (notes [
 		}
 		if n > 0 {
 			notes = append(notes, strconv.Itoa(n)+" of "+strconv.Itoa(trials-unfinished)+" finished trials have no finite value of "+g.inputs[i].name+why+", and are left out of its columns")
+		}
+	}
+	for i, n := range lackingSummands {
+		if n > 0 {
+			notes = append(notes, fmt.Sprintf("sum(%s) leaves out %d of %d trials, which have no finite value", g.summands[i].name, n, trials))
 		}
 	}
 	return notes
@@ -259,7 +282,11 @@ func (g *grouping) buildTable(all []*groupState, limit int) sweeps.TrialGroups {
 			result := float64(group.trials)
 			if c.input >= 0 {
 				result = math.NaN()
-				if numbers := &group.numbers[c.input]; numbers.count > 0 || c.function == "count" {
+				accumulators := group.numbers
+				if c.function == "sum" {
+					accumulators = group.sums
+				}
+				if numbers := &accumulators[c.input]; numbers.count > 0 || c.function == "count" {
 					result = aggregates[c.function](numbers)
 				}
 			}

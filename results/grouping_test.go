@@ -6,6 +6,7 @@ import (
 	"math"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
@@ -151,6 +152,54 @@ func TestGroupsTellWhatTheyLeaveOut(t *testing.T) {
 	}
 }
 
+// A sum counts each trial that has a value, however it ended, and however many seeds its configuration has.
+func TestSums(t *testing.T) {
+	file, trials := repeated(t)
+	trials[0].Outcome.Class = sweeps.ClassStopped
+	trials[9].State = sweeps.TrialCancelled
+	trials[10].State = sweeps.TrialRunning
+	for _, trial := range trials {
+		trial.Started, trial.Ended = start0, start0.Add(time.Minute)
+	}
+	trials[3].Attempt = 2
+	for _, c := range []struct {
+		Question
+		want, hints string
+	}{
+		{
+			Question{GroupBy: "width", Agg: "sum(acc)"}, "[[6] [112] [8.5] [27]]",
+			"sum(acc) leaves out 1 of 12 trials, which have no finite value",
+		},
+		{Question{GroupBy: "width", Agg: "sum(acc)", Sort: "-sum( acc )", Where: "width != 16"}, "[[112] [27] [6]]", ""},
+		{Question{GroupBy: "opt", Agg: "sum(acc)", Where: "index < 5"}, "[[18]]", ""},
+		{
+			Question{Agg: "sum(acc), max(acc), count()", Where: "index < 6"}, "[[118 7 6]]",
+			"1 of 5 finished trials were stopped early, and count only in sum(acc), count(); to compare all, use a step that all reached, as in loss.at(3)\n" +
+				"1 of 6 trials did not finish, and count only in sum(acc), count()",
+		},
+		{Question{Agg: "sum(acc)", Where: "index == 0"}, "[[1]]", ""},
+		{Question{Agg: "sum(acc)", Where: "index == 8"}, "[[NaN]]", "sum(acc) leaves out 1 of 1 trials, which have no finite value"},
+		{Question{Agg: "sum(acc)", Where: "index > 99"}, "[]", ""},
+		{
+			Question{Agg: "sum(duration_s)"}, "[[720]]",
+			"1 of 12 trials had more than one attempt, but duration_s covers only the latest; --where 'attempts == 1' excludes them",
+		},
+	} {
+		a, err := c.Ask(file, TrialsOf(trials), start0)
+		if err != nil {
+			t.Fatalf("%+v: %v", c.Question, err)
+		}
+		var rows [][]float64
+		for _, g := range a.Groups.Groups {
+			rows = append(rows, g.Aggregates)
+		}
+		got, hints := fmt.Sprint(rows), strings.TrimSpace(strings.Join(a.Hints, "\n"))
+		if got != c.want || hints != c.hints {
+			t.Errorf("%+v gives %s with the hints %q, want %s with %q", c.Question, got, hints, c.want, c.hints)
+		}
+	}
+}
+
 func TestGroupsRefuse(t *testing.T) {
 	file, trials := repeated(t)
 	for _, c := range []struct {
@@ -161,6 +210,8 @@ func TestGroupsRefuse(t *testing.T) {
 		{Question{GroupBy: "width", Agg: "avg(acc)"}, "there is no function avg() for groups"},
 		{Question{GroupBy: "width", Agg: "acc"}, "write mean(acc)"},
 		{Question{GroupBy: "width", Agg: "mean()"}, "mean() needs a column"},
+		{Question{GroupBy: "width", Agg: "sum()"}, "sum() needs a column"},
+		{Question{GroupBy: "width", Agg: "sum(opt)"}, "opt is a string, not a number"},
 		{Question{GroupBy: "width", Agg: "mean(opt)"}, "opt is a string, not a number"},
 		{Question{GroupBy: "width", Sort: "acc"}, "not a column of the groups (columns: width, count(best.acc)"},
 	} {

@@ -43,7 +43,7 @@ func (q query) fields(groups *grouping) (read []field) {
 		read = append(read, q.where.usedFields...)
 	}
 	if groups != nil {
-		read = slices.Concat(read, groups.keyFields, groups.inputs)
+		read = slices.Concat(read, groups.keyFields, groups.inputs, groups.summands)
 	}
 	if q.front != nil {
 		keys = slices.Concat(keys, q.front.keys)

@@ -40,8 +40,8 @@ is ambiguous, write params.x, metrics.x or best.x. A comparison with a missing v
 x.max, x.mean and x.at(5), its value at step 5. --columns, --sort and --agg accept the same names. config.KEY is a value of the script's config file.
 
 --group-by prints one row per group of trials, with the mean of the objective, its 95% confidence interval and the number
-of trials. --agg selects other columns: count, mean, sd, ci, min, max or median of a metric's last value, of best.x, or of
-any other number. Unfinished trials count only in count(). --pivot makes one column per value of a parameter.
+of trials. --agg selects other columns: count, sum, mean, sd, ci, min, max or median of a metric's last value, of best.x, or of
+any other number. Unfinished trials count only in count() and sum(). --pivot makes one column per value of a parameter.
 
 --pareto lists the Pareto front of the metrics that have a goal, or of the columns that you specify. A metric without a goal
 gets one from its name, so accuracy is maximized. Other columns are minimized. A - in front of a name maximizes it.`,
@@ -49,6 +49,7 @@ gets one from its name, so accuracy is maximized. Other columns are minimized. A
   swath results quickstart --format csv --columns index,embed_dim,test_accuracy
   swath results quickstart --where 'state == "failed"' --columns index,error
   swath results quickstart --group-by embed_dim --agg 'mean(test_accuracy), sd(test_accuracy), count()'
+  swath results quickstart --group-by state --agg 'sum(duration_s), count()'
   swath results quickstart --group-by learning_rate --pivot embed_dim
   swath results quickstart --pareto=test_accuracy,duration_s
   swath results --sweeps 'vit-*' --group-by sweep

@@ -99,3 +99,19 @@ func TestQuestionsToAnOlderCoordinator(t *testing.T) {
 		t.Errorf("the error is %v", err)
 	}
 }
+
+// serviceWithoutSum answers as the releases do that lack sum().
+type serviceWithoutSum struct {
+	pb.UnimplementedSweepServiceServer
+}
+
+func (serviceWithoutSum) QueryTrials(*pb.QueryTrialsRequest, pb.SweepService_QueryTrialsServer) error {
+	return errors.New("--agg: there is no function sum() for groups (known: ci, count, max, mean, median, min, q1, q3, sd)")
+}
+
+func TestSumOnAnOlderCoordinator(t *testing.T) {
+	_, _, err := older(t, serviceWithoutSum{}).QueryGroups(t.Context(), wire.Question{Sweeps: []string{"s"}, Agg: "sum(duration_s)"})
+	if err == nil || !strings.Contains(err.Error(), "update swath on the coordinator") {
+		t.Errorf("the error is %v", err)
+	}
+}

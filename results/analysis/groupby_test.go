@@ -91,3 +91,25 @@ func TestTwoSeedsShareTheirNoise(t *testing.T) {
 		t.Errorf("the parameter with an effect comes first, and metrics stay: %s, %s, %s", columns[0].Name(), columns[1].Name(), columns[2].Name())
 	}
 }
+
+// A table for display keeps the sum of a group, even if the summary has no result for it.
+func TestDisplayKeepsSums(t *testing.T) {
+	for _, state := range []sweeps.TrialState{sweeps.TrialFailed, sweeps.TrialCancelled, sweeps.TrialRunning} {
+		file, trials := repeatedSweep(t)
+		var rows []results.Row
+		for i, trial := range trials {
+			if i >= 9 { // the trials of width 32
+				trial.State = state
+			}
+			rows = append(rows, results.FromTrial(trial, results.ObjectivesOf(file), start0))
+		}
+		a, err := results.Question{GroupBy: "width", Agg: "sum(width)"}.Ask(file, results.TrialsOf(trials), start0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		shown, _ := Conclude(file, rows).ApplyMeansToGroups(a.Groups, GroupOptions{HasUserAggregates: true, Display: true})
+		if got := shown.Groups[3].Aggregates; !slices.Equal(got, []float64{96}) {
+			t.Errorf("the sum of the %s trials is %v, want 96", state, got)
+		}
+	}
+}

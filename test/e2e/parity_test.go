@@ -148,6 +148,13 @@ func (s paritySweep) checkBaseline() {
 	}
 }
 
+func (s paritySweep) checkLogStep() {
+	s.submit("  random_state: {min: 2, max: 8, step: 2, distribution: log_uniform_values}\n", 102, 104, 108)
+	if s.client != "grpc" {
+		s.swath("results", s.name, "--agg", "sum(accuracy)", "--format", "jsonl").WantStdout(s.t, `{"sum(accuracy)":314}`)
+	}
+}
+
 func (s paritySweep) checkAddedSeeds() {
 	s.finish("[1]", "run_cap: 1\n")
 	s.must(s.addSeeds(2))
@@ -244,6 +251,7 @@ func TestAllClientsGetTheSameTrials(t *testing.T) {
 	}{
 		{"repeat", func(s paritySweep) { s.submit("repeat: 2\n", 100, 101) }},
 		{"baseline", paritySweep.checkBaseline},
+		{"log-step", paritySweep.checkLogStep},
 		{"added-seeds", paritySweep.checkAddedSeeds},
 		{"two-seeds", func(s paritySweep) { s.checkTwoSeeds("") }},
 		{"two-seeds-one-pinned", func(s paritySweep) { s.checkTwoSeeds("  split_seed: {value: 7}\n") }},

@@ -92,6 +92,13 @@ func naiveGroups(trials []naiveRow, by []string, column string) (rows []naiveRow
 		for function, v := range naiveAggregates(rowsWhere(members, counts), column) {
 			row[function+"("+column+")"] = v
 		}
+		sum := 0.0
+		for _, member := range members {
+			if v, ok := member[column].(float64); ok {
+				sum += v
+				row["sum("+column+")"] = sum
+			}
+		}
 		rows = append(rows, row)
 	}
 	return rows

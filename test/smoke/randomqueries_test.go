@@ -154,7 +154,7 @@ func checkRandomQueries(t *testing.T, r *rand.Rand, home, sweep string, trials [
 	by := someOf(r, 1+r.IntN(2), "opt", "depth", "gamma", "state", "seed")
 	column := oneOf(r, naiveNumbers...)
 	aggregates := []string{"count()"}
-	for _, function := range []string{"count", "min", "max", "mean", "sd", "q1", "median", "q3"} {
+	for _, function := range []string{"count", "sum", "min", "max", "mean", "sd", "q1", "median", "q3"} {
 		aggregates = append(aggregates, function+"("+column+")")
 	}
 	groups := query("--group-by", strings.Join(by, ","), "--agg", strings.Join(aggregates, ","))
