@@ -45,7 +45,8 @@ func (d *decoder) decodeSteppedRange(p *param, dist Distribution, minimum, maxim
 		d.reportUnorderedBounds(minimum, name, lo, hi)
 		return
 	}
-	from, to, stride := lo.rational(), hi.rational(), stepSize.rational()
+	from, to := lo.rational(), hi.rational()
+	stride := stepSize.rational()
 	next := new(big.Rat).Add
 	if p.hasLogStep {
 		next = roundedProduct

@@ -149,10 +149,16 @@ func (s paritySweep) checkBaseline() {
 }
 
 func (s paritySweep) checkLogStep() {
-	s.submit("  random_state: {min: 2, max: 8, step: 2, distribution: log_uniform_values}\n", 102, 104, 108)
-	if s.client != "grpc" {
-		s.swath("results", s.name, "--agg", "sum(accuracy)", "--format", "jsonl").WantStdout(s.t, `{"sum(accuracy)":314}`)
-	}
+	source := s.writeFile("[1]", "  random_state: {min: 2, max: 8, step: 2, distribution: log_uniform_values}\n")
+	dir, err := os.Getwd()
+	s.must(err)
+	_, err = s.request([]string{"submit", "s.yaml"}, "", map[string]any{"source": source, "work_dir": dir}, func() error {
+		_, err := s.grpc.Submit(s.t.Context(), sweeps.Submission{ID: sweeps.SweepID("s" + s.name), Source: []byte(source), File: "s.yaml", WorkDir: dir})
+		return err
+	})
+	s.must(err)
+	s.wantResults(102, 104, 108)
+	s.swath("results", s.name, "--agg", "sum(accuracy)", "--format", "jsonl").WantStdout(s.t, `{"sum(accuracy)":314}`)
 }
 
 func (s paritySweep) checkAddedSeeds() {
