@@ -27,7 +27,8 @@
 // first. Package objective reconsiders the choice once several trials have ended, using all of their output.
 //
 // A curve ends with its training, and later values get other names (final.go, stage.go). An attempt that resumes inherits the points and
-// the readers' [Memory], but not the value of a final evaluation (closingpoint.go).
+// the readers' [Memory], but not the value of a final evaluation (closingpoint.go). TestTheReaderResumes checks that it gets the
+// curve of an uninterrupted run.
 //
 // [Survey] finds the metrics that have no rule in a whole output, from a sample of its lines. A [Sampler] keeps the lines
 // that a survey needs when a log is shortened.

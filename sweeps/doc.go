@@ -20,4 +20,28 @@
 //   - A state changes only along the tables in state.go.
 //   - Strings, not ordinals, name states and classes wherever they are stored or
 //     sent.
+//   - Each question about a result has one definition, so that a search optimizes what is ranked. [ResultRule] selects a trial's result,
+//     [Completion] says whether it has one, and [Feasibility] whether it meets the metric constraints. spec.Configurations groups trials into
+//     configurations, and Spec.TrialsPerConfiguration says when one is complete. The search, the ranking, `patience`, `target`, claims and
+//     retention all use these. Pruners judge incomplete curves, so they share only the comparison with a constraint.
+//   - A trial's files belong to the attempt whose score is shown; see [Trial.StartedOverSince].
+//   - Every message about changed code or data comes from [CompareCode].
+//   - The table in warningkind.go gives each kind of warning its level, and says what clears it. The level decides which outputs show it.
+//
+// # Messages
+//
+// Code decides by kinds, sentinel errors and [Trial.Origin], so that a message can be reworded. These places still read swath's own text:
+//
+//   - Labels such as "hint:", "note:" and "error:", and the commands in hints (WithConnFlags), are the markup of messages.
+//   - spec.ParseHintEntries reads hints, because warnings are stored as text. Build such hints with [EntryHint], whose round trip is tested.
+//   - sweeps/spec/marks.go reads the comments that swath writes into a sweep file instead of keys. They mark guessed outputs that the user has
+//     not confirmed, a suggested run_cap, and a baseline outside the grid. Add no more of them.
+//   - ParseHint, Hint.Warnings, and the decoders in packages boltstore and wire read released formats, which have no kinds.
+//   - ColumnsErrorPrefix, ParsePreparation, commandLabel, SelfCheckFailed, OutdatedJobReason, SilenceMessage and LongerJobsNotice are needed
+//     because only text arrives from the other process.
+//   - hasCopiesOfModels in package projectbackup reads a worker's warning, which is the only place that names a replaced model. The worker
+//     knows nothing of the backup.
+//   - tabular.Wrap, unwrappedLine, and code that trims a prefix to compose a message change only the layout.
+//   - In the dashboard, withoutRepetitions hides the lines of `swath explain` that a trial's page shows elsewhere.
+//   - In Python, CALL_TERMS and the searches of trial logs for "swath warning:" and "in _load" adapt messages for a caller without a sweep file.
 package sweeps

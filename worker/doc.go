@@ -95,4 +95,12 @@
 //   - The checkpoint that a trainer announced last is uploaded to the coordinator now and then,
 //     and before an end is reported that another attempt may resume from; see package upload.
 //   - What a trainer prints is bounded, on disk and at the coordinator; see logs.go.
+//   - A session begins with the worker's whole state, and then has only changes; see proto/swath/v1/worker.proto.
+//   - If a cluster job ends while the coordinator is away, its agent leaves the results in the shared home (handover.go). An ordinary agent with
+//     the job's identity reports them later (handovercollect.go), so results reach the coordinator in only one way.
+//   - One function builds a trial's environment: attempt.environment in environ.go. The sweep's default for COLUMNS is sent under another
+//     name, so that the worker's own value wins. The variables of a login shell or a setup stay on the worker, and a trial's record has only
+//     search paths and devices (recordedenv.go).
+//   - If a sweep has no snapshot of its code, a worker without the same files returns the trial, and gets no more of that sweep. Each worker
+//     adapts the paths in a saved Python function to its own machine (functioncopy.go).
 package worker

@@ -6,6 +6,9 @@
 // ever restored, because the change may be the user's own.
 //
 // Before a sweep that has stopped continues, its backup is renewed. A path then has several copies if the user has changed it meanwhile.
+//
+// It is the backup that protects the user's files, and the guess of `outputs` is only a convenience. So a file that the guess has missed is no
+// reason to add a rule to the guess.
 package projectbackup
 
 import (

@@ -16,10 +16,17 @@
 //
 // The package writes series, but no records. It reaches the event loop only through [Hooks].
 //
+// All trials of a sweep have their output parsed by the same rules. A curve ends with its training (see package scrape), unless a release that
+// lacked this rule started the sweep. The curves that older workers send are converted to the sweep's reading (finalvalues.go). The sweep also stores
+// which kind of line may prune a trial (sweeps/linekind.go). If an upgrade corrects a misreading, stored values stay until the user runs `swath reread`.
+//
+// Steps are stored without a unit. epochs.go derives the unit for every output, so that stored sweeps have one too. A built-in trainer declares its
+// unit. The steps of a script's objective count as epochs only if they agree with the epochs that the script prints.
+//
 // Series change only when an attempt ends ([Curves.FinishAttempt], [Curves.StoreUnlistedMetrics]) or a user asks for it ([Curves.Reread], [Curves.RecomputeResults]).
 // Queries write none, so a read-only command leaves a released home unchanged.
 //
 // The checks that a query runs unasked, [Curves.CheckWinner], [Curves.MetricSource] and [Curves.CatalogOf], read only marks and excerpts, so their
-// cost does not depend on the size of the logs. An excerpt proves nothing about its gap: if that could change the winner, a warning says
-// that it was not checked. Whole logs are read only for the values that a user asks for.
+// cost does not depend on the size of the logs. Together with those of package diagnose, they read less than 5 MB per sweep. An excerpt proves nothing
+// about its gap: if that could change the winner, a warning says that it was not checked. Whole logs are read only for the values that a user asks for.
 package curves

@@ -23,6 +23,16 @@
 //   - A failure is charged if it uses one of the trial's retries.
 //   - A checkpoint of attempt 0 is inherited from the trial that this one continues.
 //
+// # Blame
+//
+// A broken machine fails trial after trial, but so does a healthy one that gets invalid configurations, and error messages cannot tell the two
+// apart. So the dispatcher blames a machine for crashes only with a proof (experiment.go).
+//
+// A place is a worker or a GPU. After a streak of failures, a sweep suspends the place and runs the failed trials elsewhere; that is an
+// experiment. A trial that then finishes is a proof. After two proofs, or one for a missing library, the sweep excludes the worker, or takes the
+// GPU out of service. A worker on which trials cannot even start is excluded without an experiment (startfailures.go). A suspended or excluded
+// worker is on probation: now and then it gets one trial. A cordoned worker gets no trials of any sweep; the manual calls it drained.
+//
 // # What is in memory
 //
 // Memory holds the sweeps that have not ended, their running trials, and their
@@ -48,16 +58,17 @@
 // reports which devices other users have left free ([GPUOffer]), and returns a trial whose device was taken after the assignment.
 //
 // If the requests of a sweep's trials differ, they start in order (requests.go), and those that fit no worker are set aside (deferredtrials.go).
-// A worker or a GPU is blamed only if trials that failed there have finished elsewhere (experiment.go). Before a sweep is paused for repeated
-// failures (repeatedfailures.go) or ends, it retries crashed trials, because their cause may have passed (outage.go, secondchance.go).
+// Before a sweep is paused for repeated failures (repeatedfailures.go) or ends, it retries crashed trials, because their cause may have passed
+// (outage.go, secondchance.go). Package spec describes what happens to a search without an objective (missingobjective.go, openobjective.go).
 //
 // A multi-node trial has one attempt, which is assigned to all of its workers in one commit (multinode.go). Start gives each
 // worker its rank and the rendezvous address. The worker of rank 0 reports the trial; the others report only their output and
 // their end. The end on each machine is recorded. If it is the end of rank 0 or a failure, the other machines are told to stop.
 // The attempt has ended when it has ended on all machines, and only then can the trial be retried.
 //
-// A worker that is silent for longer than its lease loses its attempts. If all workers fell silent together, they get their attempts
-// back, with a fresh lease, when the first of them returns (offline.go).
+// A worker that is silent for longer than its lease loses its attempts. The lease pauses while the coordinator is stalled, or has stopped
+// reading because its disk is slow. If all workers fell silent together, they get their attempts back, with a fresh lease, when the first of
+// them returns (offline.go).
 //
 // # Invariants
 //

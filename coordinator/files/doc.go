@@ -2,7 +2,7 @@
 //
 // # Vocabulary
 //
-//   - A blob is a checkpoint, or a chunk of code or data, named by its digest (blobs.go).
+//   - A blob is a checkpoint, or a chunk of code or data, named by its SHA-256 (blobs.go).
 //   - A resume point is the checkpoint from which an unfinished trial would continue. A model is the last checkpoint of a finished trial.
 //   - An unsent checkpoint is only on a worker (unsentcheckpoints.go).
 //   - A reference is what the home has of a checkpoint on [SharedStorage] (references.go).
@@ -13,13 +13,13 @@
 // The package reaches the event loop only through [Services] and [Hooks], and the loop never waits for it to delete a file.
 //
 // A blob stays while a record refers to it. The exceptions are beaten models (retention.go), evictions (quota.go), and what a user deletes
-// (clean.go). With keep_best, a trial's best epoch stays as long as its model (bestepochs.go). The same retention rule applies to unsent
-// checkpoints (disposition.go).
+// (clean.go). A quota never evicts a resume point, and evicts the models of winners last. With keep_best, a trial's best epoch stays as long as
+// its model (bestepochs.go). The same retention rule applies to unsent checkpoints (disposition.go).
 //
 // The coordinator names each copy on shared storage with a serial number before the worker publishes it, and never reuses the name of garbage.
 // Any machine that has the directory may therefore delete garbage, however late (sharedstorage.go), or supply chunks (relay.go). A checkpoint counts
 // as missing only if the directory's marker file is there. A home deletes only names that it has drawn itself, and each only once (namespace.go).
 //
 // The coordinator tells each worker where to get its next chunk of code or data: from another worker that has it, or from the coordinator
-// (chunklocator.go).
+// (chunklocator.go). The receiver verifies each chunk's SHA-256, so the sender does not matter (worker/peers.go).
 package files

@@ -8,6 +8,8 @@
 //
 // Deletion never races with a new copy of the same content. The coordinator draws a serial number before a file gets its name, and never
 // draws that number again. So once the coordinator neither refers to a name nor awaits it, any machine may delete it at any later time.
+//
+// A shared file system may stop answering, so every access has a timeout (hang.go).
 package sharedstore
 
 import (

@@ -4,4 +4,7 @@
 //
 // The command line uses [Client], and a worker uses [Session]. The messages of a session are plain Go
 // types ([WorkerMessage], [CoordinatorMessage]); proto/swath/v1/worker.proto says what they mean.
+//
+// Errors keep their class across the network. This package maps the classes of sweeps/errors.go to gRPC codes and back, and cli.Run maps them
+// to exit codes.
 package wire

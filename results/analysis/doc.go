@@ -30,7 +30,8 @@
 //
 // The ranking makes the decisions. It groups trials that differ only in averaged parameters, such as the seed, into a [Configuration]
 // and orders the configurations of each part (partranking.go). From that order follow the winner (winner.go) and the
-// models that can be deleted (retention.go).
+// models that can be deleted (retention.go). Summaries, SWEEP/best, `target` and the Pareto front all use it, so that every command names the
+// same winner. In a large sweep, it ranks only a shortlist, which comes from a scan of the columns.
 //
 // A [Conclusion] is built from a finished ranking, and adds effects, names and sentences. For callers without one, rankingtext.go names
 // the parts and words a reached target. The ranking uses neither, so a change of wording cannot change a winner or delete a model.

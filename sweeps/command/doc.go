@@ -18,4 +18,8 @@
 //   - Macros mean what they mean to W&B. So values are printed as Python prints them (package pyformat), or as Hydra reads
 //     them (hydra.go).
 //   - Whoever shows a command line and whoever runs it call the same function.
+//   - A command is parsed only here. [Scripts] finds its script, and an [Invocation] gives each argument its declaration. Lints, hints and the
+//     rewriting of a user's command line all ask these two. TestArgparseSeesOnlyTheVariedValueChange compares that rewriting with argparse.
+//   - [Line] defines what stored sweeps run, so its results must not change. A parameter that needs another place in the command gets a macro
+//     of its own (placement.go).
 package command

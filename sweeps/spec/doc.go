@@ -18,6 +18,16 @@
 //
 // Only this package reads sweep files. The records that it computes are those of package sweeps.
 //
+// # Objectives
+//
+// A search learns nothing from trials that lack its objective, and must not spend its budget on them. requiredmetrics.go says which metrics
+// the ranking and the search need. The dispatcher pauses a search once if its first three configurations lack them, and continues it if a
+// trial then reports them. An edit that corrects the objective keeps those trials only if little of the budget was lost ([ClassifyEdit]).
+//
+// If the file leaves `metric` empty, the coordinator chooses one from the first results (sweeps.ChooseObjective), and stores it as an edit. Until
+// then, a search runs only its initial trials, which need no results ([Spec.AwaitsObjective]). The sweep does not end before the coordinator has
+// tried to choose.
+//
 // # Edited sweeps
 //
 // An edited sweep keeps all versions of its file. Each version owns a range of indices (see [Plan.ContinueAfterVersion]), so a trial of an

@@ -24,4 +24,6 @@
 //     may turn a success into a failure afterwards; see failedrun.go.
 //   - An attempt is prepared and started in two steps, so that another process can start
 //     it; see [Command].
+//   - An interruption does not change what is recorded. In particular, a metric that the script reports once stays one value
+//     after the trial resumes; see singlevalues.go.
 package exec

@@ -18,4 +18,9 @@
 //   - A GPU that is divided (MIG) is several devices, and not one itself.
 //   - A foreign process is one on a device that belongs to no trial that was given the
 //     device; see busydevices.go.
+//
+// # Sharing a machine
+//
+// Workers of different coordinators may run on one machine. They share its GPUs through claims, which are sockets in the kernel's abstract
+// namespace (claims.go).
 package gpu

@@ -13,7 +13,8 @@
 // # Rules
 //
 //   - A checkpoint directory is deleted only if the coordinator has acknowledged its checkpoint, or if the retention rule or a user
-//     says so; see [Attempt.Release].
+//     says so; see [Attempt.Release]. Otherwise it stays as an unsent directory, until the coordinator orders its upload or deletion.
+//   - A checkpoint's score is the value of the objective that was reported nearest to its save; see score.go.
 //   - The end of an attempt is reported after its last checkpoint has arrived, so that the next attempt resumes from there, and after
 //     all artifacts have arrived, so that a sweep that has ended has them all.
 //   - If an upload is refused, or fails [MaxTries] times although the coordinator answers, the end is reported without it, and the

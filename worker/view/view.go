@@ -10,6 +10,10 @@
 //
 // Outputs reach the trial's checkpoint directory as hard links (store.go), so package upload treats them like any checkpoint. Other new
 // files go to the project when the attempt ends (publish.go). A view's state is on disk, and the next agent can finish both steps.
+// [Remove] saves a view's new files before it deletes the view.
+//
+// Some libraries key their caches by absolute paths. So unless the sweep resumes from checkpoints, the trials that run one after the other
+// in a slot all have their view at the same path (slotpath.go).
 package view
 
 import (
