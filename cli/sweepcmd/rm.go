@@ -30,10 +30,11 @@ func (a *commands) rmCommand() *cobra.Command {
 		Long: `Delete sweeps permanently, with their trials, curves, logs, checkpoints and artifacts, and the earlier versions of
 project files that they replaced. The command asks for confirmation unless you pass --yes. Only a backup can bring a sweep back (swath restore --sweep).
 
-Cancel a running sweep first. An interrupted one must be named without a pattern.
-If other sweeps reused its results, delete those first. Workers
-delete their copies of the files too, if necessary when they next connect. swath reuses the freed space; to shrink its files, run
-swath compact. To keep the results, use swath clean.`,
+Cancel a running sweep first. If a sweep was interrupted and no coordinator is running, rm cancels it for you, but only if
+you give its exact name or ID instead of a pattern. If other sweeps have reused a sweep's results, delete those first.
+
+Workers also delete their copies of the files, if necessary when they next connect. swath reuses the freed space; to shrink
+its files, run swath compact. To keep the results, use swath clean.`,
 		Example: `  swath rm quickstart
   swath rm first-try --yes
   swath rm 'vit-*' --by anna`,
