@@ -1,6 +1,8 @@
 package coordinator
 
 import (
+	"time"
+
 	"fmt"
 
 	"swath/coordinator/dispatch"
@@ -55,17 +57,17 @@ func (s *Session) readSweep(id sweeps.SweepID) (*sweeps.Sweep, *spec.Spec, error
 
 // finishAttempt returns the metrics of an attempt that has ended. In a new sweep, an attempt that was stopped for its silence after its last
 // value completes its trial.
-func (s *Session) finishAttempt(ref sweeps.AttemptRef, out *sweeps.Outcome) (map[string]sweeps.Summary, error) {
+func (s *Session) finishAttempt(ref sweeps.AttemptRef, out *sweeps.Outcome, ran time.Duration) (map[string]sweeps.Summary, error) {
 	s.c.checks.EndPace(ref, *out)
 	if !out.IsSilence() {
-		return s.c.curves.FinishAttempt(ref, out, s.readsFinalValues)
+		return s.c.curves.FinishAttempt(ref, out, ran, s.readsFinalValues)
 	}
 	sw, file, err := s.readSweep(ref.Sweep)
 	if err != nil || sw.Recovery.Since.IsZero() { // an attempt must end even if its sweep is removed or unreadable
-		return s.c.curves.FinishAttempt(ref, out, s.readsFinalValues)
+		return s.c.curves.FinishAttempt(ref, out, ran, s.readsFinalValues)
 	}
 	out.Class = sweeps.ClassStopped // so that its values are counted like those of the finished trials
-	metrics, err := s.c.curves.FinishAttempt(ref, out, s.readsFinalValues)
+	metrics, err := s.c.curves.FinishAttempt(ref, out, ran, s.readsFinalValues)
 	out.Class = sweeps.ClassTimeout
 	if err != nil {
 		return nil, err

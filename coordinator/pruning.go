@@ -128,13 +128,14 @@ func isComplete(t *sweeps.Trial) bool { return t.State == sweeps.TrialFinished &
 func (in *ingester) endCurve(e *earlyStopper, t *sweeps.Trial) {
 	curve := e.curves[t.Index]
 	isReplaced := curve != nil && curve.attempt <= t.FreshAfter && !t.State.Terminal()
+	hasLateValues := len(e.derivedCriteria())+len(e.file.MeasuredMetrics()) > 0
 	switch {
 	case t.IsDiscarded() || isReplaced:
 		delete(e.curves, t.Index)
 		e.pruner.Drop(t.Index)
 	case !t.State.Terminal(): // its next attempt continues the curve
-	case t.IsReused(), isComplete(t) && curve != nil && (curve.attempt != t.Attempt || len(e.derivedCriteria()) > 0):
-		// The pruner has not seen the curve that counts, or not its last derived values.
+	case t.IsReused(), isComplete(t) && curve != nil && (curve.attempt != t.Attempt || hasLateValues):
+		// The pruner has not seen the curve that counts, or not its last derived and measured values.
 		if err := in.restoreCurve(e, t); err != nil {
 			in.log.Error("early stopping ignores a trial whose metrics cannot be read", "trial", t.TrialKey, "err", err)
 		}

@@ -88,6 +88,7 @@ func (d *Dataset) leaderboardColumns(fields Fields, rows []Row, catalog sweeps.M
 	varied := SweptParams(file)
 	allComplete := !slices.ContainsFunc(rows, func(r Row) bool { return r.State != sweeps.TrialFinished || r.IsStoppedEarly() })
 	hasObjective := slices.ContainsFunc(rows, func(r Row) bool { _, has := r.Metrics[objective]; return has })
+	hasObjective = hasObjective || file.ParetoObjectives() != nil // the trials of a front have all objectives
 	var finalValues map[string]float64
 	if isFinalModel && len(rows) > 0 {
 		finalValues = rows[0].Metrics
@@ -115,6 +116,9 @@ func (d *Dataset) leaderboardColumns(fields Fields, rows []Row, catalog sweeps.M
 			if c.rank == rankObjective { // otherwise, it is the last value
 				list = slices.Insert(list, 1, c)
 			}
+		case fields.best.has[metric] && file.ParetoObjectives() != nil:
+			c.rank = rankObjective
+			list = append(list, c)
 		case position(c) >= 0:
 			c.rank = rankParam
 			if file.NamesMetric(metric) {

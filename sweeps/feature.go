@@ -71,7 +71,7 @@ const (
 	FeatureChosenObjective Feature = "chosen-objective"
 	// FeatureLeaving says that a worker announces every normal exit, even if it is idle.
 	FeatureLeaving Feature = "announced-exit"
-	// FeatureMeasuredMetrics gives a trial the time and memory that its sweep file names as metrics.
+	// FeatureMeasuredMetrics gives a trial the time and memory that its sweep file names as metrics. Workers need not have it.
 	FeatureMeasuredMetrics Feature = "measured-metrics"
 	// FeatureSoftTimeLimit is the mapping under time_limit. Workers need not have it.
 	FeatureSoftTimeLimit Feature = "time_limit.soft"

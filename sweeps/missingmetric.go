@@ -14,16 +14,13 @@ func (t *Trial) MissingMetrics(names []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return t.Metrics[name].Count > 0 })
 }
 
-// DurationColumn is the column of results with a trial's run time. It is no metric, because an interruption would change it.
-const DurationColumn = "duration_s"
-
 // DescribeMissingMetric continues a message that says that a metric has no value. It lists the script's other metrics that may be meant,
 // and ends with a hint. trial is the reference to a trial whose output shows what the script prints. firstHints precede the advice on names
 // if the trial has no other metric.
 func DescribeMissingMetric(metric string, others []string, trial string, firstHints ...string) string {
 	switch likely := LikelyName(metric, others); {
-	case metric == DurationColumn:
-		return ", which is a column of the results and no metric; hint: measure the time in the script, and print it, as in " + DurationColumn + "=12.5"
+	case strings.HasPrefix(metric, UsagePrefix+".") && likely == "":
+		return fmt.Sprintf("; hint: of the system metrics, a sweep file can name only %s and %s", MeasuredMemory, MeasuredGPUMemory)
 	case likely != "":
 		return fmt.Sprintf(", but reported %s; hint: if you mean %[1]s, write that name in the sweep file", likely)
 	case len(others) == 0:

@@ -30,6 +30,9 @@ const (
 	UsageGPUSize   = UsagePrefix + ".gpu_size"
 )
 
+// GiB is the unit of memory in [UsageSeries], in bytes.
+const GiB = 1 << 30
+
 // IsUsage reports whether a name is that of a series in UsageSeries, or stands for all of them: system.
 func IsUsage(name string) bool {
 	if name == UsagePrefix {

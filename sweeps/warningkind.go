@@ -88,6 +88,9 @@ const (
 	WarnTrainingScore  WarningKind = "training-score"
 	WarnAssumedGoal    WarningKind = "assumed-goal"
 
+	WarnMeasurement WarningKind = "measurement"
+	WarnTiming      WarningKind = "timing"
+
 	WarnFinalValue WarningKind = "final-value"
 	WarnOtherCurve WarningKind = "other-curve"
 	WarnShortened  WarningKind = "shortened"
@@ -233,6 +236,9 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnTiedObjectives: {LevelResults, 0, "swath chose the objective among equally likely metrics, and another one prefers another winner", false, false},
 	WarnTrainingScore:  {LevelResults, 0, "swath chose an objective that looks like a score on the training data", false, false},
 	WarnAssumedGoal:    {LevelNote, 0, "the objective is minimized only because the sweep file gives no goal; shown with the results", false, false},
+
+	WarnMeasurement: {LevelResults, ByRerun, "a trial's time or memory could not be measured, or only roughly", false, false},
+	WarnTiming:      {LevelResults, ByRerun, "measured times come from different kinds of workers, or from trials that shared one", false, false},
 
 	WarnFinalValue:   {LevelNote, 0, "an unlabeled value after the training would choose another winner", false, false},
 	WarnOtherCurve:   {LevelResults, 0, "trials are ranked by a recorded curve, but other printed numbers could be the objective", false, false},

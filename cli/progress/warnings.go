@@ -76,6 +76,7 @@ func describeMissingMetrics(st *sweeps.SweepStatus, file *spec.Spec, missing []s
 	}
 	hasBetterHint := st.AllWarnings.Hint().Text != "" || st.MayBe.WithholdWinner() || st.AllWarnings.Has(sweeps.WarnDerived)
 	for _, name := range missing {
+		hasBetterHint := hasBetterHint || file.IsMeasured(name)
 		w := sweeps.NewWarning(sweeps.WarnNoObjective, fmt.Sprintf("the sweep ended without any value of its %s, %q", file.PurposeOfMetric(name), name))
 		if st.Counts.Finished > 0 && !hasBetterHint {
 			w.Fix = fmt.Sprintf("compare the name with what the program prints: `swath logs %s`", shell.Quote(st.Name+"/0"))

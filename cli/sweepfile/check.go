@@ -141,7 +141,7 @@ func (f *File) CheckOtherObjectives() error {
 	reported, _ := t.MetricNames(first.Params) // they serve only for a suggestion
 	for _, o := range f.Spec.Objectives() {
 		for _, name := range f.Spec.MetricInputs(o.Name) {
-			if err := t.CheckMetric(name, reported, false); err != nil {
+			if err := t.CheckMetric(name, reported, false); err != nil && !sweeps.IsMeasurable(name) {
 				return f.Spec.ErrorAt("metrics", "metrics: %s", console.ErrorLine(err))
 			}
 		}
@@ -176,7 +176,7 @@ func (c *metricCheck) add(params map[string]any) error {
 
 // check returns an error if no trial reports the objective. sawAllTrials says whether every trial of the sweep was added.
 func (c *metricCheck) check(sawAllTrials bool) error {
-	if c.name == "" || c.found || len(c.metrics) == 0 {
+	if c.name == "" || c.found || sweeps.IsMeasurable(c.name) || len(c.metrics) == 0 {
 		return nil
 	}
 	return c.trainer.CheckMetric(c.name, c.metrics, sawAllTrials)

@@ -205,15 +205,19 @@ func (v View) derivedObjectiveAt(ref sweeps.AttemptRef, ckpt sweeps.Checkpoint) 
 	return value, known, err
 }
 
-// dropObjectiveAdvice drops a worker's advice that the objective has no value, if it is about an input of a derived objective.
-// MetricWarnings reports that for every input.
+// dropObjectiveAdvice drops a worker's advice that the objective has no value, if it is about an input of a derived objective, or about a
+// measured metric. MetricWarnings reports those.
 func (c *Curves) dropObjectiveAdvice(id sweeps.SweepID, out *sweeps.Outcome, metrics map[string]sweeps.Summary) error {
 	if out.Hint.Text == "" {
 		return nil
 	}
 	file, err := c.currentSpec(id)
-	if file == nil || !file.IsDerived(file.Objective.Name) || metrics[file.WorkerObjective()].Count > 0 {
+	if file == nil {
 		return err
+	}
+	lacksInput := file.IsDerived(file.Objective.Name) && metrics[file.WorkerObjective()].Count == 0
+	if !lacksInput && !file.IsMeasured(file.WorkerObjective()) {
+		return nil
 	}
 	if out.Hint.Kind == sweeps.WarnPattern {
 		out.Hint = sweeps.Hint{}

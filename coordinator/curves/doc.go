@@ -5,6 +5,7 @@
 //   - A series has the recorded points of one metric in one attempt. A result is the value of it that counts (resultrule.go).
 //   - A listed metric is named in the sweep file, and workers record it. A derived metric is computed from those when it is read
 //     (derivedmetrics.go). An unlisted metric is parsed here from the output, and is in no trial's record (unlistedmetrics.go). A [View] reads all three.
+//   - A measured metric is the time or the memory that the sweep file names. It is recorded when an attempt succeeds (measuredmetrics.go).
 //   - A training is an attempt together with those that it resumed or continued (lineage.go).
 //   - A final value is printed after the end of a curve, and is no point of it. A sweep's reading says whether it makes this distinction,
 //     which releases up to 59b84696 did not (finalvalues.go).

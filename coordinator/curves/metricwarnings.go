@@ -25,8 +25,9 @@ func (c *Curves) MetricWarnings(sw *sweeps.Sweep, file *spec.Spec) sweeps.Warnin
 	list := c.blindSearchWarnings(sw, file)
 	// Workers check the first objective, because they know more causes.
 	required := slices.DeleteFunc(file.RequiredMetrics(), func(name string) bool {
-		return name == file.WorkerObjective() || file.IsDerived(name)
+		return name == file.WorkerObjective() || file.IsDerived(name) || file.IsMeasured(name)
 	})
+	required = append(required, file.MeasuredMetrics()...)
 	if sw.Counts.Finished == 0 || len(required)+len(file.DerivedMetrics()) == 0 {
 		return list
 	}
@@ -51,6 +52,10 @@ func (v View) missingMetricWarnings(sw *sweeps.Sweep, data *results.Dataset, nam
 			return list, err
 		}
 		if len(lacking) == 0 {
+			continue
+		}
+		if v.file.IsMeasured(name) {
+			list = append(list, unmeasuredWarning(name, lacking))
 			continue
 		}
 		rows, err := v.c.store.Rows(sw.ID, lacking[:1])

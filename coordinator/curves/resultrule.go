@@ -98,7 +98,7 @@ func (c *Curves) RecomputeResults(ctx context.Context, id sweeps.SweepID, file *
 	change := dispatch.Remeasure{Rules: sw.Reread}
 	var trialErr error
 	err = c.Trials(sw, func(t *sweeps.Trial) bool {
-		if !t.State.Terminal() || len(t.Metrics) == 0 {
+		if !t.State.Terminal() || t.IsDiscarded() || len(t.Metrics)+len(file.MeasuredMetrics()) == 0 {
 			return true
 		}
 		if isFirstObjective && !t.IsReused() && file.ReadsFinalValues() && t.Index < maxTrialsRereadByEdit {
@@ -115,6 +115,11 @@ func (c *Curves) RecomputeResults(ctx context.Context, id sweeps.SweepID, file *
 				return false
 			}
 		}
+		var warning sweeps.Hint
+		if warning, trialErr = c.measureEndedTrial(file, t); trialErr != nil {
+			return false
+		}
+		change.RemainingWarnings = append(change.RemainingWarnings, warning.Warnings(t.Index)...)
 		var metrics map[string]sweeps.Summary
 		metrics, trialErr = c.FinalSummaries(id, t.LatestAttempt())
 		if len(metrics) > 0 && trialErr == nil && !maps.EqualFunc(metrics, t.Metrics, sameSummary) {
@@ -122,7 +127,7 @@ func (c *Curves) RecomputeResults(ctx context.Context, id sweeps.SweepID, file *
 		}
 		if trialErr == nil && len(change.Updates) == batch {
 			trialErr = c.hooks.Remeasure(ctx, id, change)
-			change.Updates = nil
+			change.Updates, change.RemainingWarnings = nil, nil
 		}
 		return trialErr == nil
 	})

@@ -14,7 +14,7 @@ func TestTheFinalValueOfAReleasedWorkerIsNoResult(t *testing.T) {
 	if recorded := trial.Metrics["acc"]; recorded.Count != 4 {
 		t.Fatalf("the released worker has recorded %+v", recorded)
 	}
-	metrics, err := f.FinishAttempt(trial.LatestAttempt(), &trial.Outcome, false)
+	metrics, err := f.FinishAttempt(trial.LatestAttempt(), &trial.Outcome, 0, false)
 	f.must(err)
 	if acc := metrics["acc"]; acc.Count != 3 || acc.Max != 0.3 {
 		t.Errorf("the result is %+v, want 0.3 of three values", acc)

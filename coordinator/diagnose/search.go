@@ -103,6 +103,13 @@ type sampledCurve struct {
 // tooFewValuesWarnings warns if no trial has any training left when the rule can first judge it.
 func tooFewValuesWarnings(sw *sweeps.Sweep, file *spec.Spec, curves []sampledCurve) []sweeps.Warning {
 	needs := file.EarlyTerminate.MinValues()
+	if name := lateObjective(file, curves); name != "" {
+		return []sweeps.Warning{{
+			Kind: sweeps.WarnFewValues, Trial: sweeps.WholeSweep,
+			Problem: fmt.Sprintf("early_terminate cannot compare running trials, because their %s is known only when they end", name),
+			Fix:     "make it a metric constraint instead of a part of an objective, or remove early_terminate",
+		}}
+	}
 	if len(curves) == 0 || slices.ContainsFunc(curves, func(c sampledCurve) bool { return len(c.points) > needs || !c.trial.Outcome.OK() }) {
 		return nil
 	}
@@ -125,6 +132,24 @@ func tooFewValuesWarnings(sw *sweeps.Sweep, file *spec.Spec, curves []sampledCur
 		Problem: fmt.Sprintf("reported %s only %s, too rarely for early_terminate, which needs at least %d values to stop a trial", file.Objective.Name, reported, needs+1),
 		Fix:     fmt.Sprintf("report %s after every epoch; with the Hugging Face Trainer, set eval_strategy to epoch or steps", file.Objective.Name),
 	}}
+}
+
+// lateObjective returns a measured metric on which an objective depends, if the rule needs it and the script does not report it as a curve.
+func lateObjective(file *spec.Spec, curves []sampledCurve) string {
+	goals := []sweeps.Objective{file.Objective}
+	switch file.EarlyTerminate.(type) {
+	case search.Hyperband, search.Median: // they stop only a trial that is behind in all objectives
+		goals = file.Objectives()
+	}
+	for _, o := range goals {
+		for _, name := range file.MetricInputs(o.Name) {
+			isCurve := func(c sampledCurve) bool { return c.trial.Metrics[name].Count > 1 }
+			if file.IsMeasured(name) && len(curves) > 0 && !slices.ContainsFunc(curves, isCurve) {
+				return name
+			}
+		}
+	}
+	return ""
 }
 
 // unevenStepsWarnings warns if W&B's rule, which counts values, compares values of different steps.

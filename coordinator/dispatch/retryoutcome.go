@@ -53,7 +53,8 @@ func resumedWithoutProgress(t *sweeps.Trial, out sweeps.Outcome, metrics map[str
 		return false
 	}
 	for name, m := range metrics {
-		if m.Count > t.Metrics[name].Count {
+		mayBeMeasured := sweeps.IsMeasurable(name) && m.Count == 1 // every successful attempt gets that value
+		if m.Count > t.Metrics[name].Count && !mayBeMeasured {
 			return false
 		}
 	}

@@ -22,7 +22,7 @@ func (s *Spec) AssumedGoalNotes() sweeps.Warnings {
 	name := s.Objective.Name
 	isListedWithGoal := slices.ContainsFunc(s.Metrics, func(r sweeps.MetricRule) bool { return r.Name == name && r.Goal == s.Objective.Goal })
 	isKnown := s.hasGoal || isListedWithGoal || sweeps.InferGoal(name) == s.Objective.Goal
-	if name == "" || isKnown || s.runsFunction() {
+	if name == "" || isKnown || s.runsFunction() || s.IsMeasured(name) {
 		return nil
 	}
 	return sweeps.Warnings{{

@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"reflect"
@@ -73,12 +74,19 @@ func (s *Spec) appendDependencies(list []string, metric string) []string {
 }
 
 // WorkerObjective returns the metric that workers follow as the objective, because they compute no derived metrics: the objective, or its
-// first input.
+// first input. A measured input comes last, because it has no value while a trial runs.
 func (s *Spec) WorkerObjective() string {
-	if inputs := s.MetricInputs(s.Objective.Name); len(inputs) > 0 {
-		return inputs[0]
-	}
-	return ""
+	inputs := s.MetricInputs(s.Objective.Name)
+	reported := slices.DeleteFunc(slices.Clone(inputs), sweeps.IsMeasurable)
+	return cmp.Or(slices.Concat(reported, inputs)...)
+}
+
+// MeasuredMetrics returns the metrics that swath measures, unless the script reports them.
+func (s *Spec) MeasuredMetrics() []string { return sweeps.MeasuredMetrics(s.OutputRules()) }
+
+// IsMeasured reports whether a metric is one of [Spec.MeasuredMetrics].
+func (s *Spec) IsMeasured(metric string) bool {
+	return sweeps.IsMeasurable(metric) && slices.Contains(s.MeasuredMetrics(), metric)
 }
 
 // OutputRules returns the rules by which a script's output is read: [Spec.MetricRules] without the derived metrics, and with that of

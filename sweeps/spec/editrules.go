@@ -87,7 +87,9 @@ func ClassifyEdit(sw *sweeps.Sweep, before, after *Spec, trials TrialScan) Chang
 			refusal = before.describeObjectiveUse(sw.Counts.Finished)
 			if sw.Counts.Finished > 0 && trials != nil && before.objectiveHasNoValue(trials) {
 				c.ChangesTrials = c.ChangesTrials || refusal != "" // the search may have ended because it had no trial to promote
-				c.CorrectedMetrics = slices.DeleteFunc(after.objectiveInputs(), func(name string) bool { return slices.Contains(before.objectiveInputs(), name) })
+				c.CorrectedMetrics = slices.DeleteFunc(after.objectiveInputs(), func(name string) bool {
+					return slices.Contains(before.objectiveInputs(), name) || after.IsMeasured(name)
+				})
 				refusal = after.describeSpentBudget(sw)
 			}
 		}

@@ -108,6 +108,9 @@ func (s *Spec) findRequiredFeatures(given keyLookup) (n requiredFeatures) {
 		addFeature(&n.coordinator, sweeps.FeatureResourceExprs)
 		addFeature(&n.worker, sweeps.FeatureTasks)
 	}
+	if len(s.MeasuredMetrics()) > 0 { // the coordinator estimates the values of older workers, with a warning
+		addFeature(&n.coordinator, sweeps.FeatureMeasuredMetrics)
+	}
 	if len(s.derivedMetrics) > 0 {
 		addFeature(&n.coordinator, sweeps.FeatureDerived)
 		addFeature(&n.worker, sweeps.FeatureTasks)
@@ -117,6 +120,7 @@ func (s *Spec) findRequiredFeatures(given keyLookup) (n requiredFeatures) {
 	}
 	if slices.ContainsFunc(s.Space.params, func(p *param) bool { return p.hasLogStep }) {
 		addFeature(&n.coordinator, sweeps.FeatureLogStep)
+		addFeature(&n.worker, sweeps.FeatureTasks) // a worker that parses the file itself would fail every trial
 	}
 	// A worker that parses the file itself rejects these keys of metrics and parameters, and bayes without metric.
 	// Compatibility: needed for releases up to 91d8aa0.

@@ -13,6 +13,9 @@ func TestFeaturesOfFile(t *testing.T) {
 	const x = "parameters: {x: {values: [1, 2]}}\n"
 	for _, c := range []struct{ keys, coordinator, worker string }{
 		{x, "", ""},
+		{x + "constraints: [duration_s < 60]", "measured-metrics", ""},
+		{x + "metric: {name: system.gpu_memory.max}", "measured-metrics", ""},
+		{x + "metrics: [{name: duration_s, read: 'took {} s'}]", "", ""},
 		{x + "grace: 1m", "grace", "grace"},
 		{x + "baseline: {x: 9}", "baseline", ""},
 		{x + "define_by_run: false\nexclude: []\ngrace:", "", ""},
@@ -28,9 +31,9 @@ func TestFeaturesOfFile(t *testing.T) {
 		{"parameters: {resume: {value: 1}}\ncommand: [sh, '${resume}']", "", ""},
 		{"parameters: {x: {values: [1, 2], role: tune}}", "", "tasks"},
 		{"parameters: {x: {min: 1, max: 4, step: 2}}", "", ""},
-		{"parameters: {g: {parameters: {x: {min: 1, max: 4, step: 2, distribution: log_uniform_values}}}}", "log-scale-step", ""},
-		{"parameters: {x: {min: 1, max: 2, step: 2, distribution: log_uniform_values}, y: {values: [1, 2]}}\nzip: [x, y]", "zip, log-scale-step", ""},
-		{"parameters: {x: {min: 1, max: 4, step: 2, distribution: log_uniform_values}}\nbaseline: {x: 3}", "baseline, log-scale-step", ""},
+		{"parameters: {g: {parameters: {x: {min: 1, max: 4, step: 2, distribution: log_uniform_values}}}}", "log-scale-step", "tasks"},
+		{"parameters: {x: {min: 1, max: 2, step: 2, distribution: log_uniform_values}, y: {values: [1, 2]}}\nzip: [x, y]", "zip, log-scale-step", "tasks"},
+		{"parameters: {x: {min: 1, max: 4, step: 2, distribution: log_uniform_values}}\nbaseline: {x: 3}", "baseline, log-scale-step", "tasks"},
 	} {
 		s, err := Parse([]byte("method: grid\nprogram: t.py\nmetric: {name: loss}\n"+c.keys), "s.yaml")
 		if err != nil {

@@ -22,7 +22,7 @@ import (
 const metricsGroup = "metrics"
 
 // extractMetricConstraints takes the metric constraints out of a list of constraints, and returns the constraints on points. A name is a
-// metric if the file lists it, or if it stands behind metrics. A name of a parameter is always the parameter.
+// metric if the file lists it, if swath measures it, or if it stands behind metrics. A name of a parameter is always the parameter.
 func (d *decoder) extractMetricConstraints(s *Spec, list []*expression) (onParameters []*expression) {
 	for _, x := range list {
 		tree, err := catchPanic(func() (*parser.Tree, error) { return parser.Parse(x.source) })
@@ -65,7 +65,7 @@ func (s *Spec) metricNamedByPath(path []string) (name string, ok bool) {
 		return strings.Join(path[1:], "."), true
 	}
 	name = strings.Join(path, ".")
-	return name, s.NamesMetric(name)
+	return name, s.NamesMetric(name) || sweeps.IsMeasurable(name)
 }
 
 // parseMetricComparisons reads comparisons of metrics with numbers, joined by "and".
@@ -103,6 +103,10 @@ func parseMetricComparisons(n ast.Node, metrics map[ast.Node]string) (list sweep
 // addMetricConstraints adds limits to the spec, unless no result could keep them all.
 func (d *decoder) addMetricConstraints(s *Spec, at position, list sweeps.MetricConstraints) {
 	for _, l := range list {
+		if sweeps.IsMeasurable(l.Metric) && !l.Least && l.Bound <= 0 {
+			d.errorAt(at, "no result can satisfy %s; hint: give a positive number of seconds, or of GiB for memory", l)
+			return
+		}
 		for _, other := range s.MetricConstraints {
 			if other.Metric == l.Metric && other.Least != l.Least && other.RelativeExcess(l.Bound) > 0 {
 				d.errorAt(at, "no result can satisfy both %s and %s; hint: change one of these constraints", other, l)

@@ -148,8 +148,8 @@ func (s paritySweep) checkBaseline() {
 	}
 }
 
-func (s paritySweep) checkLogStep() {
-	source := s.writeFile("[1]", "  random_state: {min: 2, max: 8, step: 2, distribution: log_uniform_values}\n")
+// submitAsWritten submits a file that needs no values from its script.
+func (s paritySweep) submitAsWritten(source string) {
 	dir, err := os.Getwd()
 	s.must(err)
 	_, err = s.request([]string{"submit", "s.yaml"}, "", map[string]any{"source": source, "work_dir": dir}, func() error {
@@ -157,6 +157,16 @@ func (s paritySweep) checkLogStep() {
 		return err
 	})
 	s.must(err)
+}
+
+func (s paritySweep) checkMeasuredTime() {
+	s.submitAsWritten(s.writeFile("[1, 2]", "constraints: [duration_s <= 3600]\n"))
+	s.wantResults(142, 242)
+	s.swath("best", s.name, "--json").Want(s.t, 0).WantStdout(s.t, `"params":{"x":2}`)
+}
+
+func (s paritySweep) checkLogStep() {
+	s.submitAsWritten(s.writeFile("[1]", "  random_state: {min: 2, max: 8, step: 2, distribution: log_uniform_values}\n"))
 	s.wantResults(102, 104, 108)
 	s.swath("results", s.name, "--agg", "sum(accuracy)", "--format", "jsonl").WantStdout(s.t, `{"sum(accuracy)":314}`)
 }
@@ -257,6 +267,7 @@ func TestAllClientsGetTheSameTrials(t *testing.T) {
 	}{
 		{"repeat", func(s paritySweep) { s.submit("repeat: 2\n", 100, 101) }},
 		{"baseline", paritySweep.checkBaseline},
+		{"measured-time", paritySweep.checkMeasuredTime},
 		{"log-step", paritySweep.checkLogStep},
 		{"added-seeds", paritySweep.checkAddedSeeds},
 		{"two-seeds", func(s paritySweep) { s.checkTwoSeeds("") }},

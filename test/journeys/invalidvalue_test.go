@@ -21,7 +21,8 @@ func TestAnInvalidValueAndABrokenWorker(t *testing.T) {
 	l := newLab(t, "healthy", "breaking")
 	laptop, healthy, breaking := l.laptop, l.servers[0], l.servers[1]
 	head, _, _ := strings.Cut(strings.Replace(readmeFile(t), "method: bayes", "method: grid", 1), "parameters:")
-	laptop.write("project/sweep.yaml", head+"parameters:\n  lr: {values: [1e-4, 0.0, 1e-2, 1e-1]}\n  width: {min: 8, max: 128, step: 2, distribution: log_uniform_values}\n")
+	laptop.write("project/sweep.yaml", head+"parameters:\n  lr: {values: [1e-4, 0.0, 1e-2, 1e-1]}\n  width: {min: 8, max: 128, step: 2, distribution: log_uniform_values}\n"+
+		"constraints: [duration_s <= 3600]\n") // without a measured time, no trial could win
 	const firstInvalid, afterInvalid = 5, 10 // lr varies slowest
 	breaking.write("breaks-at", strconv.Itoa(afterInvalid))
 	laptop.ok("swath up healthy breaking --slots 1")

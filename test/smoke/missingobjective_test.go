@@ -176,7 +176,7 @@ func TestEveryObjectiveAndConstrainedMetricIsChecked(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ keys, problem, hint string }{
 		{"metrics: [{name: accuracy, goal: maximize}, {name: inference_ms, goal: minimize}]", "the objective inference_ms, but reported latency_ms", "write one of these names"},
-		{"metrics: [{name: accuracy, goal: maximize}, {name: duration_s, goal: minimize}]", "the objective duration_s, which is a column", "measure the time in the script, and print it"},
+		{"metrics: [{name: accuracy, goal: maximize}, {name: system.cpu, goal: minimize}]", "the objective system.cpu", "a sweep file can name only system.memory.max and"},
 		{"metric: {name: accuracy, goal: maximize}\nconstraints: [metrics.latency < 9]", "the constrained metric latency, but reported latency_ms", "write one of these names"},
 	} {
 		file := harness.WriteTempFile(t, "s.yaml", "name: s\nmethod: grid\ncommand: [echo, 'accuracy=0.${x} latency_ms=${x}']\nparameters: {x: {values: [1, 2]}}\n"+c.keys)

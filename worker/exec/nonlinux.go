@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"os"
 	"time"
+
+	"swath/sweeps"
 )
 
 // This file has the fallbacks for systems other than Linux, which report less about processes and files.
@@ -26,6 +28,9 @@ func FileIdentity(string) string { return "" }
 
 // hasOnlyZombies is not known: a group counts as alive as long as it exists.
 func hasOnlyZombies(int) bool { return false }
+
+// measurePeakMemory is not known.
+func measurePeakMemory(*os.ProcessState) *sweeps.Measurement { return nil }
 
 // ProcessTrees is not known.
 func ProcessTrees([]int) (families map[int][]int, ok bool) { return nil, false }

@@ -8,9 +8,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"swath/internal/lazyregexp"
 	"swath/proto/wire"
+	"swath/sweeps"
 	"swath/trainer/protocol"
 	"swath/worker/exec"
 )
@@ -48,23 +50,29 @@ var (
 
 // trainingRecord is what a checkpoint records about the training that led to it.
 type trainingRecord struct {
-	Counters counters `json:"counters,omitempty"`
+	Counters    counters            `json:"counters,omitempty"`
+	Measurement *sweeps.Measurement `json:"measurement,omitempty"`
 }
 
-// withCounters adds the counters to a checkpoint's report.
-func (at *Attempt) withCounters(lines []byte, then exec.Moment) ([]byte, error) {
-	if at.Task.Trainer != "" {
+// withTraining adds the trainingRecord to the report of a checkpoint whose files were written at a time.
+func (at *Attempt) withTraining(lines []byte, then exec.Moment, written time.Time) (_ []byte, err error) {
+	var t trainingRecord
+	if t.Measurement, err = at.measurementAtSave(then, written); err != nil {
+		return nil, err
+	}
+	if at.Task.Trainer == "" {
+		t.Counters = at.countersAt(then, at.readRestoreRecord().Counters)
+	} else if t.Measurement == nil {
 		return lines, nil
 	}
-	value, err := json.Marshal(trainingRecord{at.countersAt(then, at.readRestoreRecord().Counters)})
+	value, err := json.Marshal(t)
 	return protocol.WithTraining(lines, value), err
 }
 
-// savedCounters returns the counters in a checkpoint's report.
-func savedCounters(lines []byte) counters {
-	var t trainingRecord
+// savedTraining returns the record in a checkpoint's report.
+func savedTraining(lines []byte) (t trainingRecord) {
 	_ = json.Unmarshal(protocol.Training(lines), &t) // early releases saved none
-	return t.Counters
+	return t
 }
 
 // printedLines returns the complete lines at both ends of what the attempt printed before a moment, in lower case.

@@ -94,16 +94,29 @@ func (at *Attempt) mayHaveLoadedCheckpoint(r restoreRecord, curves ...resumedCur
 	})
 }
 
-// warnOfRestart warns about an attempt whose values have replaced the inherited curves.
-func (at *Attempt) warnOfRestart(r restoreRecord, out sweeps.Outcome, read exec.Position) {
+// hasReplacedCurves reports whether the attempt's values have replaced the inherited curves.
+func (at *Attempt) hasReplacedCurves(r restoreRecord, read exec.Position) bool {
+	if r.Inherited {
+		return read.Resumed.ProvesRestart(at.Task.Objective)
+	}
+	return read.Resumed.StartedOver(at.Task.Objective)
+}
+
+// replacedCurves returns the curves that show that.
+func (at *Attempt) replacedCurves(r restoreRecord, read exec.Position) (curves []resumedCurve) {
 	metrics := []string{at.Task.Objective}
 	if _, restarted := read.Resumed.Restarted[at.Task.Objective]; !restarted {
 		metrics = slices.DeleteFunc(slices.Sorted(maps.Keys(read.Resumed.Restarted)), func(m string) bool { return read.Resumed.Restarted[m] < 2 })
 	}
-	var curves []resumedCurve
 	for _, metric := range metrics {
 		curves = append(curves, at.resumedCurveOf(metric, r, read))
 	}
+	return curves
+}
+
+// warnOfRestart warns about an attempt whose values have replaced the inherited curves.
+func (at *Attempt) warnOfRestart(r restoreRecord, out sweeps.Outcome, read exec.Position) {
+	curves := at.replacedCurves(r, read)
 	epochs := trainingLength(numericParams(at.Params), "epoch")
 	isRemainder := func(c resumedCurve) bool {
 		return out.OK() && float64(len(c.inheritedPoints)+len(c.newPoints)) == epochs

@@ -30,6 +30,8 @@ type restoreRecord struct {
 	Asked     bool      `json:"asked,omitempty"`      // the command has a macro for the checkpoint, such as ${resume}
 	Passed    bool      `json:"passed,omitempty"`     // such a macro had a value
 	Counters  counters  `json:"counters,omitempty"`   // those that were printed before the checkpoint
+
+	Measurement *sweeps.Measurement `json:"measurement,omitempty"` // of the training up to the checkpoint
 }
 
 // recordRestore records what the attempt has inherited, so that its own work can be told apart.
@@ -39,9 +41,10 @@ func (at *Attempt) recordRestore(from sweeps.Checkpoint, local string) error {
 	if err != nil {
 		return err
 	}
-	r := restoreRecord{Local: local, Inherited: from.Attempt == 0}
+	training := savedTraining(lines)
+	r := restoreRecord{Local: local, Inherited: from.Attempt == 0, Measurement: training.Measurement}
 	if at.Task.Trainer == "" && !at.IsLocalOnly {
-		r.Counters = savedCounters(lines)
+		r.Counters = training.Counters
 		at.RestoredViewSlot = protocol.ViewSlot(lines)
 		savedIn := protocol.Directory(lines)
 		if savedIn != "" && savedIn != at.CheckpointDir && at.Relocate != nil {
@@ -148,7 +151,7 @@ func (at *Attempt) Resumption(out sweeps.Outcome, read exec.Position) *sweeps.Re
 // warnOfBadResume warns about the ways in which an attempt did not continue from its checkpoint.
 func (at *Attempt) warnOfBadResume(r restoreRecord, out sweeps.Outcome, read exec.Position) {
 	switch {
-	case r.Inherited && read.Resumed.ProvesRestart(at.Task.Objective), !r.Inherited && read.Resumed.StartedOver(at.Task.Objective):
+	case at.hasReplacedCurves(r, read):
 		at.warnOfRestart(r, out, read)
 		return
 	case r.From != "" && !(r.Inherited && at.Task.AdjustsParameters): // the members of a population copy each other's checkpoints all the time

@@ -139,7 +139,7 @@ func (at *Attempt) newSnapshot(announced *announcement, written time.Time) (*sna
 	} else {
 		s.report = at.withLateLoggerValues(s.report, announced.At)
 	}
-	if s.report, err = at.withCounters(protocol.WithDirectory(s.report, cmp.Or(at.SavedIn, at.CheckpointDir)), announced.At); err != nil {
+	if s.report, err = at.withTraining(protocol.WithDirectory(s.report, cmp.Or(at.SavedIn, at.CheckpointDir)), announced.At, files.lastWrite); err != nil {
 		return nil, err
 	}
 	s.report = at.withTrainingLengths(s.report)

@@ -135,7 +135,9 @@ type Info struct {
 	// Relocate moves the restored CheckpointDir to the path that the checkpoint was saved in, if it can. It may be nil.
 	Relocate func(saved string) error
 	// Refresh brings CheckpointDir up to date with what the script has saved elsewhere. It may be nil, and must be set before Begin is called.
-	Refresh      func() error
+	Refresh func() error
+	// Measure returns the attempt's own time and memory up to a time. It is nil if the sweep has neither as a metric.
+	Measure      func(end time.Time) sweeps.Measurement
 	Grace        time.Duration // between SIGTERM and SIGKILL
 	Task         *sweeps.Task
 	Log          *slog.Logger

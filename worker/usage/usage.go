@@ -115,7 +115,7 @@ func (m *Meter) Sample(now time.Time, trials []Trial) (due []Points, pause time.
 			tu.addProcessUsage(now, t, readCounters(pids))
 			if len(pids) == 1 || isMemoryDue || tu.values[sweeps.UsageMemory] == nil {
 				start := threadCPUTime()
-				tu.add(sweeps.UsageMemory, float64(memoryOf(pids))/gibi, 1)
+				tu.add(sweeps.UsageMemory, float64(memoryOf(pids))/sweeps.GiB, 1)
 				memoryCost += threadCPUTime() - start
 			}
 		}
@@ -134,10 +134,13 @@ func (m *Meter) Sample(now time.Time, trials []Trial) (due []Points, pause time.
 	return due, pauseFactor * (threadCPUTime() - cpuTimeBefore - memoryCost)
 }
 
-const (
-	mebi = 1 << 20
-	gibi = 1 << 30
-)
+const mebi = 1 << 20
+
+// MemoryOfTree returns the GiB that a process and its descendants use now; 0 if that is not known.
+func MemoryOfTree(leader int) float64 {
+	pidsByLeader, _ := exec.ProcessTrees([]int{leader})
+	return float64(memoryOf(pidsByLeader[leader])) / sweeps.GiB
+}
 
 func (tu *trialUsage) add(name string, x, weight float64) {
 	v := tu.values[name]
@@ -180,10 +183,10 @@ func (tu *trialUsage) addGPUUsage(t Trial) {
 		tu.add(sweeps.UsagePower, *current.Power, 1)
 	}
 	if current.Memory != nil {
-		tu.add(sweeps.UsageGPUMemory, *current.Memory/gibi, 1)
+		tu.add(sweeps.UsageGPUMemory, *current.Memory/sweeps.GiB, 1)
 	}
 	if current.Size != nil {
-		tu.add(sweeps.UsageGPUSize, *current.Size/gibi, 1)
+		tu.add(sweeps.UsageGPUSize, *current.Size/sweeps.GiB, 1)
 	}
 }
 

@@ -82,7 +82,7 @@ func TestMemoryOfAForkCountsOnce(t *testing.T) {
 	forked := program(t, data+"(read y <&3; : $x) & (read y <&3; : $x) & echo; wait")
 	due, _ := m.Sample(began.Add(time.Minute), []Trial{{PID: forked, Began: began}})
 	for _, p := range due[0].Points {
-		if all := int64(p.Value * gibi); p.Metric == sweeps.UsageMemory && (all < 30e6 || all > whole*3/2) {
+		if all := int64(p.Value * sweeps.GiB); p.Metric == sweeps.UsageMemory && (all < 30e6 || all > whole*3/2) {
 			t.Errorf("three processes use %d bytes, and one uses %d", all, whole)
 		}
 	}

@@ -1,0 +1,220 @@
+//go:build e2e
+
+package e2e_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"swath/test/harness"
+)
+
+// The bounds of these tests hold on any machine: a script runs for at least as long as it sleeps, and for no longer than its whole sweep.
+
+// timedScript trains for 0.2 s per epoch. In its first attempt, it loses 3 s of work after epoch 2 if crash is set.
+const timedScript = `import argparse, json, os, sys, time
+p = argparse.ArgumentParser()
+p.add_argument("--epochs", type=int, default=4)
+p.add_argument("--crash", default="")
+p.add_argument("--penalty", type=float, default=0)
+p.add_argument("--megabytes", type=int, default=0)
+a = p.parse_args()
+directory = os.path.dirname(__file__) if a.crash == "own-directory" else os.environ["SWATH_CHECKPOINT_DIR"]
+path, crashed = os.path.join(directory, "state"), os.path.join(os.path.dirname(__file__), "crashed")
+done = int(open(path).read()) if os.path.exists(path) and a.crash != "start-over" else 0
+for epoch in range(done + 1, a.epochs + 1):
+    if a.crash and epoch == 3 and not os.path.exists(crashed):
+        open(crashed, "w").close()
+        time.sleep(3)
+        sys.exit(1)
+    time.sleep(0.2)
+    with open(path, "w") as f:
+        f.write(str(epoch))
+    with open(os.environ["SWATH_REPORT"], "a") as f:
+        print(json.dumps({"step": epoch, "metrics": {"acc": 1 - 1 / (1 + epoch) - a.penalty}}), file=f)
+        if a.crash != "own-directory":
+            print(json.dumps({"step": epoch, "checkpoint": "state"}), file=f)
+spike = b"1" * (a.megabytes << 20)
+os._exit(0)
+`
+
+const maximizeAccuracy = "metric: {name: acc, goal: maximize}\n"
+
+// timedSweep is a sweep of timedScript, which is named s.
+type timedSweep struct {
+	t          *testing.T
+	home, file string
+}
+
+func newTimedSweep(t *testing.T, keys string) timedSweep {
+	t.Helper()
+	script := harness.WriteTempFile(t, "train.py", timedScript)
+	s := timedSweep{t, t.TempDir(), filepath.Join(filepath.Dir(script), "s.yaml")}
+	s.write(keys)
+	return s
+}
+
+func (s timedSweep) write(keys string) {
+	source := fmt.Sprintf("name: s\ncommand: [python3, %q, '${args}']\nretries: 1\nretry_delay: 10ms\n%s", filepath.Join(filepath.Dir(s.file), "train.py"), keys)
+	if err := os.WriteFile(s.file, []byte(source), 0o600); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s timedSweep) swath(args ...string) harness.Outcome {
+	return harness.RunInProcess(s.t, append(args, "--home", s.home)...)
+}
+
+func (s timedSweep) run(slots string) {
+	harness.Start(s.t, "run", s.file, "--slots", slots, "--home", s.home).Wait().Want(s.t, 0)
+}
+
+// values returns a metric of each trial, which is 0 if it has none, and the warnings about the results.
+func (s timedSweep) values(metric string) (list []float64, warnings string) {
+	o := s.swath("results", "s", "--format", "jsonl", "--sort", "index").Want(s.t, 0)
+	for _, row := range harness.ParseRows(s.t, o) {
+		value, _ := row.Metrics[metric].(float64)
+		list = append(list, value)
+	}
+	return list, o.Err
+}
+
+func TestMeasuredTimeLeavesOutLostWork(t *testing.T) {
+	t.Parallel()
+	for crash, c := range map[string]struct {
+		atLeast, lost float64
+		warning       string
+	}{
+		"resume":        {atLeast: 0.8, lost: 3},
+		"start-over":    {atLeast: 0.8, lost: 3.4},
+		"own-directory": {atLeast: 3.8, warning: "its duration_s is only an estimate"},
+	} {
+		t.Run(crash, func(t *testing.T) {
+			t.Parallel()
+			s := newTimedSweep(t, maximizeAccuracy+"method: grid\nmetrics: [duration_s]\nparameters: {crash: {value: "+crash+"}}")
+			began := time.Now()
+			s.run("1")
+			atMost := time.Since(began).Seconds() - c.lost
+			seconds, warnings := s.values("duration_s")
+			if seconds[0] < c.atLeast || seconds[0] > atMost {
+				t.Errorf("the time is %g s, want %g to %g s", seconds[0], c.atLeast, atMost)
+			}
+			if !strings.Contains(warnings, c.warning) || strings.Contains(warnings, "duration_s") != (c.warning != "") {
+				t.Errorf("the warnings are %q, want %q", warnings, c.warning)
+			}
+		})
+	}
+}
+
+func TestMeasuredTimeIncludesParents(t *testing.T) {
+	t.Parallel()
+	s := newTimedSweep(t, maximizeAccuracy+"method: asha\nrun_cap: 9\nmetrics: [duration_s]\nbudget: {parameter: epochs, resume: true}\n"+
+		"parameters: {epochs: {min: 1, max: 9}, penalty: {min: 0.0, max: 0.1}}")
+	s.run("1")
+	o := s.swath("results", "s", "--format", "jsonl", "--where", "epochs == 9 && metrics.duration_s >= 1.8").Want(t, 0)
+	if len(harness.ParseRows(t, o)) == 0 || o.Err != "" {
+		t.Errorf("want a promoted trial with the time of all nine epochs, and no warning:\n%s", o.Transcript())
+	}
+}
+
+func TestAPrunedTrialDoesNotWinByBeingShort(t *testing.T) {
+	t.Parallel()
+	const grid = "method: grid\nearly_terminate: {type: median}\nparameters: {epochs: {value: 8}, penalty: {values: [0, 0.01, 0.02, 0.03, 0.04, 0.05, 0.5]}}\n"
+	s := newTimedSweep(t, maximizeAccuracy+grid+"constraints: [duration_s <= 3600]")
+	s.run("1")
+	if seconds, _ := s.values("duration_s"); seconds[0] < 1.6 || seconds[6] != 0 {
+		t.Errorf("the times are %v, want one for the first trial, and none for the last, which is pruned", seconds)
+	}
+	s.write(maximizeAccuracy + grid + "constraints: [duration_s <= 1.5]")
+	s.swath("edit", "s", s.file, "--yes").Want(t, 0)
+	s.swath("best", "s").Want(t, 2).WantStderr(t, "has no winner")
+
+	s = newTimedSweep(t, maximizeAccuracy+"method: grid\nearly_terminate: {type: median}\nmetrics: [{name: duration_s, goal: minimize}]\nparameters: {epochs: {value: 4}}")
+	s.run("1")
+	s.swath("status", "s").WantStdout(t, "early_terminate cannot compare running trials")
+}
+
+func TestMeasuredMetricsAreObjectives(t *testing.T) {
+	t.Parallel()
+	for name, keys := range map[string]string{
+		"plain":   "metric: {name: system.memory.max}\n",
+		"derived": "metric: {name: score, goal: maximize}\nmetrics: [{name: score, expr: 'duration_s / 1e6 + acc - system.memory.max'}]\n",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newTimedSweep(t, keys+"method: grid\nparameters: {epochs: {value: 2}, megabytes: {values: [512, 0]}}")
+			s.run("1")
+			if peaks, warnings := s.values("system.memory.max"); peaks[0] < 0.5 || peaks[1] <= 0 || peaks[1] > 0.25 || strings.Contains(warnings, "warning") {
+				t.Errorf("the peaks are %v GiB, want 0.5 from the last moment, a small one, and no warning:\n%s", peaks, warnings)
+			}
+			s.swath("best", "s", "--json").Want(t, 0).WantStdout(t, `"best_trial":1`)
+			s.swath("checkpoints", "get", "s/best", "--out", t.TempDir()).Want(t, 0)
+		})
+	}
+}
+
+func TestAReportedTimeIsNotMeasured(t *testing.T) {
+	t.Parallel()
+	s := timedSweep{t, t.TempDir(), harness.WriteTempFile(t, "s.yaml",
+		"name: s\nmethod: grid\nmetric: {name: duration_s}\ncommand: [sh, -c, 'sleep 0.3; echo duration_s=${x}']\nparameters: {x: {values: [70, 50]}}")}
+	s.run("2")
+	if seconds, warnings := s.values("duration_s"); seconds[0] != 70 || seconds[1] != 50 || strings.Contains(warnings, "warning") {
+		t.Errorf("the times are %v, want the printed ones, and no warning:\n%s", seconds, warnings)
+	}
+}
+
+func TestResultsSayWhatAMeasurementLacks(t *testing.T) {
+	t.Parallel()
+	const grid = maximizeAccuracy + "method: grid\nparameters: {epochs: {value: 15}, penalty: {values: [0, 0.1]}}\n"
+	s := newTimedSweep(t, grid+"metrics: [duration_s, system.gpu_memory.max]")
+	s.run("2")
+	s.swath("results", "s").WantStderr(t, "it shared its worker with other trials", "its system.gpu_memory.max could not be measured")
+
+	s = newTimedSweep(t, grid)
+	s.run("2")
+	s.write(grid + "constraints: [duration_s <= 3600]")
+	s.swath("edit", "s", s.file, "--yes").Want(t, 0)
+	s.swath("best", "s").Want(t, 0).WantStderr(t, "its duration_s is only an estimate")
+	harness.Start(t, "rerun", "s/0", "s/1", "--fresh", "--yes", "--slots", "1", "--home", s.home).Wait().Want(t, 0)
+	s.run("1")
+	if _, warnings := s.values("duration_s"); strings.Contains(warnings, "warning") {
+		t.Errorf("a rerun has left a warning:\n%s", warnings)
+	}
+}
+
+func TestGPUMemoryOnTwoKindsOfWorkers(t *testing.T) {
+	driver := harness.WriteTempFile(t, "nvidia-smi", `#!/bin/sh
+case "$1" in
+--query-gpu=*) echo "0, GPU-$MODEL, 00000000:01:00.0, $MODEL, 40000, 0";;
+--query-compute-apps=*) cat "$(dirname "$0")/$MODEL" 2>/dev/null || true;;
+esac
+`)
+	if err := os.Chmod(driver, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PATH", filepath.Dir(driver)+":"+os.Getenv("PATH"))
+	_, addr := harness.StartCoordinator(t, t.TempDir())
+	do := func(args ...string) harness.Outcome {
+		return harness.RunInProcess(t, append(args, "--coordinator", addr)...)
+	}
+	for _, model := range []string{"A100", "H200"} {
+		t.Setenv("MODEL", model)
+		harness.StartWorker(t, addr, "--name", model)
+	}
+	// A trial tells its driver of its memory, and waits for the other trial, so that each worker runs one.
+	script := harness.WriteTempFile(t, "train.sh", fmt.Sprintf(`cd %q
+echo "GPU-$MODEL, $$, sh, 3072" >$MODEL
+until [ -e A100 ] && [ -e H200 ]; do sleep 0.1; done
+sleep 3
+: >$MODEL
+`, filepath.Dir(driver)))
+	do("submit", harness.WriteTempFile(t, "s.yaml", fmt.Sprintf("method: grid\ncommand: [sh, %q]\nparameters: {n: {values: [1, 2]}}\nresources: {gpus: 1}\n"+
+		"metric: {name: duration_s}\nmetrics: [system.gpu_memory.max]", script))).Want(t, 0)
+	do("watch", "s").Want(t, 0)
+	do("results", "s", "--where", "system.gpu_memory.max == 3", "--columns", "n", "--format", "jsonl").
+		WantStdout(t, `{"n":1}`, `{"n":2}`).WantStderr(t, "come from different kinds of workers", "with A100; ", "with H200")
+}

@@ -1,0 +1,98 @@
+package worker
+
+import (
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"swath/sweeps"
+	"swath/worker/exec"
+	"swath/worker/gpu"
+	"swath/worker/usage"
+)
+
+// This file measures an attempt for a sweep that has its time or its memory as a metric; see [sweeps.Measurement].
+
+// scriptCounter counts an agent's scripts, so that a trial knows without a search whether it has had the worker to itself.
+type scriptCounter struct{ running, started atomic.Int64 }
+
+// attemptMeter has what an agent has measured of an attempt.
+type attemptMeter struct {
+	mu          sync.Mutex
+	startNumber int64              // the count of started scripts at its own start; 0 unless it runs
+	measured    sweeps.Measurement // without the time
+}
+
+// beginMeasuring says that the attempt's script runs.
+func (at *attempt) beginMeasuring(proc process) {
+	scripts, m := &at.agent.scripts, &at.meter
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.measured.SharedWorker = scripts.running.Add(1) > 1
+	m.startNumber = scripts.started.Add(1)
+	names := sweeps.MeasuredMetrics(at.task.Metrics)
+	readsGPUs := slices.Contains(names, sweeps.MeasuredGPUMemory) && len(at.start.GPUs) > 0
+	if readsGPUs || slices.Contains(names, sweeps.MeasuredMemory) {
+		at.agent.pool.Go(func() { at.watchPeakMemory(proc, readsGPUs) })
+	}
+}
+
+// endMeasuring says that the script has ended, if it ran. It must precede the start of the next script in the slot.
+func (at *attempt) endMeasuring() {
+	m := &at.meter
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.startNumber > 0 {
+		m.measured, m.startNumber = at.measuredSoFar(), 0
+		at.agent.scripts.running.Add(-1)
+	}
+}
+
+// measuredSoFar needs the meter's lock.
+func (at *attempt) measuredSoFar() sweeps.Measurement {
+	m := &at.meter
+	hasNewNeighbor := m.startNumber > 0 && at.agent.scripts.started.Load() > m.startNumber
+	return m.measured.Plus(sweeps.Measurement{SharedWorker: hasNewNeighbor})
+}
+
+// measureUntil returns the attempt's own part of the training up to a time, or up to its end if that came first.
+func (at *attempt) measureUntil(end time.Time) sweeps.Measurement {
+	ran, ago := at.runTimeAndAge()
+	omitted := min(max(time.Since(end)-ago, 0), ran)
+	own := sweeps.Measurement{Seconds: (ran - omitted).Seconds()}
+	if _, out := at.phaseAndOutcome(); out != nil && out.Measurement != nil {
+		own = own.Plus(*out.Measurement)
+	}
+	at.meter.mu.Lock()
+	defer at.meter.mu.Unlock()
+	return own.Plus(at.measuredSoFar())
+}
+
+// watchPeakMemory samples the memory of a running script. The series of package usage are too coarse to rank trials by their peaks.
+func (at *attempt) watchPeakMemory(proc process, readsGPUs bool) {
+	// A sample may take a fiftieth of the time, but even a short trial gets about ten.
+	const minPause, costFactor, minSamples = 100 * time.Millisecond, 50, 10
+	for pause := minPause; ; {
+		select {
+		case <-proc.Done():
+			return
+		case <-at.agent.shutdownDone:
+			return
+		case <-time.After(pause):
+		}
+		began := time.Now()
+		sample := sweeps.Measurement{Memory: usage.MemoryOfTree(proc.Pid())}
+		if readsGPUs {
+			reading, _ := gpu.Read(at.haltCtx) // the GPU tracker reports a driver that fails
+			own := gpu.Trial{PID: proc.Pid(), Report: exec.ReportFile(at.dir), GPUs: at.start.GPUs}
+			if bytes := reading.UsageOf(own, at.agent.trialsOnGPUs()).Memory; bytes != nil {
+				sample.GPUMemory = *bytes / sweeps.GiB
+			}
+		}
+		at.meter.mu.Lock()
+		at.meter.measured = at.meter.measured.Plus(sample)
+		at.meter.mu.Unlock()
+		pause = max(minPause, min(costFactor*time.Since(began), time.Since(proc.StartTime())/minSamples))
+	}
+}
