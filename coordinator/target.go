@@ -38,7 +38,7 @@ func (tc *targetChecker) run(ctx context.Context) {
 // onCommit remembers the changed sweeps that need a check.
 func (tc *targetChecker) onCommit(changes dispatch.Changes) {
 	for _, sw := range changes.Sweeps {
-		if sw.Closed || sw.State.Terminal() || sw.Counts.Finished == 0 {
+		if !sw.MayReachTarget() || sw.State.Terminal() || sw.Counts.Finished == 0 {
 			continue
 		}
 		if parsed, err := tc.specs.get(sw); err == nil && parsed.spec.Target != nil && parsed.spec.TargetForRunningTrials() == nil {

@@ -28,8 +28,8 @@ func (a *Runner) ReportReplacedTrials(ctx context.Context, cl *home.Client, st *
 
 // ReportTimeLimitRestart says that a sweep gets its whole time limit again. before is its status before it was resumed or rerun.
 func (a *Runner) ReportTimeLimitRestart(before *sweeps.SweepStatus) {
-	if file, err := spec.Parse(before.Source, before.File); err == nil && file.TimeLimit > 0 && before.State.Terminal() && before.RunTime > 0 {
+	if file, err := spec.Parse(before.Source, before.File); err == nil && file.FirstTimeLimit() > 0 && before.State.Terminal() && before.RunTime > 0 {
 		a.Note("note: the time limit of %s restarts, so it may run for another %s, in addition to the %s so far",
-			before.Name, console.Duration(file.TimeLimit), console.Duration(before.RunTime))
+			before.Name, console.Duration(file.FirstTimeLimit()), console.Duration(before.RunTime))
 	}
 }

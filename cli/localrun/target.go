@@ -240,8 +240,8 @@ func checkResumable(ctx context.Context, cl *home.Client, f *sweepfile.File, sw 
 		why = newSweepReason{text: fmt.Sprintf("%s differs from the sweep file of %s in %s", source, sw.Name, t.change.NewSweepReason), hints: hints}
 	case programOrDataChange != "" && sw.Counts.Finished > 0:
 		why = newSweepReason{text: fmt.Sprintf("the %s of %s %s", console.TrialCount(sw.Counts.Finished), sw.Name, programOrDataChange), hints: hints, sameFile: true}
-	case recordedSpec.OutOfTime(sw) && currentFile.Spec.TimeLimit > 0 && currentFile.Spec.TimeLimit <= recordedSpec.TimeLimit:
-		why = newSweepReason{text: sw.Name + " has reached its time limit", hints: "\nhint: to continue it instead, raise `time_limit` or --time-limit", isFinal: true}
+	case recordedSpec.OutOfTime(sw) && !currentFile.Spec.RaisesTimeLimitOf(recordedSpec):
+		why = newSweepReason{text: sw.Name + " has reached its time limit", hints: "\nhint: to continue it instead, " + recordedSpec.DescribeTimeLimitRaise(sw), isFinal: true}
 	case sw.State == sweeps.SweepCancelled && !recordedSpec.OutOfTime(sw):
 		why = newSweepReason{text: sw.Name + " was cancelled", hints: fmt.Sprintf("\nhint: resume it with `swath resume %s`", sw.Name), isFinal: true}
 	case ended && (sw.Counts.Failed == 0 || sw.TargetReached) && !slices.ContainsFunc(t.change.Keys, req.isUserKey):

@@ -227,7 +227,7 @@ func (e *sweepOutcome) nextStep(file *spec.Spec) string {
 	case e.State == sweeps.SweepRunning:
 		return "" // the note on the interruption has the step
 	case file.OutOfTime(e.Sweep):
-		return "to continue the sweep, raise `time_limit` or --time-limit"
+		return "to continue the sweep, " + file.DescribeTimeLimitRaise(e.Sweep)
 	case e.PausedForObjective && file.AwaitsObjective():
 		return "" // the reason of the pause has the step
 	case canRunTrials && e.State == sweeps.SweepPaused && len(e.missingMetrics) > 0:

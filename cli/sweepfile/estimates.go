@@ -1,6 +1,7 @@
 package sweepfile
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"strconv"
@@ -43,7 +44,11 @@ func (f *File) DescribeCost(trial time.Duration, slots int) string {
 	} else {
 		fmt.Fprintf(&b, "a day is enough for %s", console.TrialCount(f.trialsWithin(24*time.Hour, trial, slots)))
 	}
-	if limit := f.Spec.TimeLimit; limit > 0 {
+	if soft := f.Spec.SoftTimeLimit; soft > 0 {
+		lastEnd := (soft - 1).Truncate(trial) + trial // of the last trial that starts in time
+		lastEnd = min(lastEnd, cmp.Or(f.Spec.TimeLimit, lastEnd))
+		fmt.Fprintf(&b, "; the soft time limit of %s is enough for %s", console.Duration(soft), console.TrialCount(f.trialsWithin(lastEnd, trial, slots)))
+	} else if limit := f.Spec.TimeLimit; limit > 0 {
 		fmt.Fprintf(&b, "; the time limit of %s is enough for %s", console.Duration(limit), console.TrialCount(f.trialsWithin(limit, trial, slots)))
 	}
 	return b.String()

@@ -210,6 +210,9 @@ func (s *State) checkSweep(id sweeps.SweepID, sw *sweep, held map[sweeps.TrialKe
 	if sw.TargetReached && sw.waiting.len() > 0 {
 		bad("I16: sweep %s has found enough, and %d trials wait", id, sw.waiting.len())
 	}
+	if sw.isPastSoftLimit && (sw.hasUnvisitedIndices() || slices.ContainsFunc(sw.waiting.all(), sw.isNewTrial)) {
+		bad("I19: sweep %s is past its soft time limit, and has new trials to start", id)
+	}
 	for i, t := range sw.running {
 		if w := s.workers[t.Worker]; sw.trialsWithSlot[i] != (w.session != 0 && !w.isQueued(t)) {
 			bad("I10: %s counts as a trial with a slot: %t", t.TrialKey, sw.trialsWithSlot[i])

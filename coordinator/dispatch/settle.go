@@ -32,7 +32,7 @@ func (Round) event() {}
 
 // awaitsSettleRound reports whether a sweep without work must wait for its next round, and asks for it.
 func (s *State) awaitsSettleRound(sw *sweep) bool {
-	if !sw.policy.Settles || sw.State == sweeps.SweepCancelling {
+	if !sw.policy.Settles || sw.State == sweeps.SweepCancelling || sw.ClosedBySoftLimit {
 		return false
 	}
 	if sw.roundQuestion == 0 && !sw.policy.Dormant {
@@ -49,6 +49,11 @@ func (s *State) onRound(now time.Time, e Round) {
 	case sw == nil: // the sweep has ended
 	case sw.roundQuestion != e.Question: // the sweep or its results have changed since the question
 		s.endIfDone(now, sw)
+	case len(e.Trials) > 0 && sw.isPastSoftLimit:
+		if !sw.TargetReached { // otherwise a higher limit would continue the search too
+			s.closeAtSoftLimit(sw)
+		}
+		s.endSweep(now, sw)
 	case len(e.Trials) > 0:
 		sw.roundQuestion = 0
 		sw.addExtraTrials(s, e.Trials, sweeps.ContinueFresh)

@@ -270,6 +270,9 @@ func (s *sim) submit(id sweeps.SweepID) {
 	if s.rng.IntN(8) == 0 {
 		pol.TimeLimit = time.Duration(1+s.rng.IntN(200)) * time.Second
 	}
+	if p.n%4 == 3 { // not drawn, so that a seed keeps its other choices
+		pol.SoftTimeLimit = time.Duration(1+p.n*p.breakEvery%40) * time.Second
+	}
 	if s.rng.IntN(3) == 0 {
 		pol.RunCap = 1 + s.rng.Int64N(30)
 	}
@@ -350,8 +353,11 @@ func (s *sim) step() {
 		return
 	}
 	for id, sw := range s.state.sweeps {
-		if end := sw.deadline(); !end.IsZero() && !end.After(s.now) {
+		if end := sw.deadline(sw.policy.TimeLimit); !end.IsZero() && !end.After(s.now) {
 			s.failf("the time limit of sweep %s was up %s ago, and it is %s", id, s.now.Sub(end), sw.State)
+		}
+		if end := sw.softDeadline(); !end.IsZero() && !end.After(s.now) {
+			s.failf("the soft time limit of sweep %s passed unnoticed %s ago", id, s.now.Sub(end))
 		}
 	}
 }

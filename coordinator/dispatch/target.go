@@ -36,7 +36,7 @@ func (s *State) onAttemptOnTarget(e OnTarget) {
 
 // mayBeClosedBy reports whether a trial's own result decides the target. That of an added seed is only part of a mean.
 func (sw *sweep) mayBeClosedBy(t *sweeps.Trial) bool {
-	return sw.policy.Target != nil && !sw.Closed && t.Origin.Kind != sweeps.OriginRepeated
+	return sw.policy.Target != nil && sw.MayReachTarget() && t.Origin.Kind != sweeps.OriginRepeated
 }
 
 // closeIfOnTarget closes the sweep if an ended trial has a result that reaches [Policy.Target].
@@ -53,7 +53,7 @@ func (s *State) closeIfOnTarget(now time.Time, sw *sweep, t *sweeps.Trial) {
 
 func (s *State) onTargetReached(now time.Time, e TargetReached) {
 	sw := s.sweeps[e.Sweep]
-	if sw == nil || sw.Closed {
+	if sw == nil || !sw.MayReachTarget() {
 		return
 	}
 	s.closeSweep(now, sw, e.Reason)
@@ -65,11 +65,17 @@ func (s *State) onTargetReached(now time.Time, e TargetReached) {
 func (s *State) closeSweep(now time.Time, sw *sweep, why string) {
 	sw.closeCursor()
 	sw.TargetReached, sw.Reason = true, why
+	sw.ClosedBySoftLimit = false
 	s.markDirty(sw)
 	for _, t := range sw.waiting.all() {
 		s.cancelPendingTrial(now, sw, t)
 	}
 	sw.waiting = pendingTrials{}
+	s.recallUnstartedTrials(sw)
+}
+
+// recallUnstartedTrials recalls the trials that are on workers and have not started, whether they have a slot or are queued.
+func (s *State) recallUnstartedTrials(sw *sweep) {
 	for _, i := range sortedIndices(sw.running) {
 		if t := sw.running[i]; t.Started.IsZero() && !s.workers[t.Worker].isQueued(t) {
 			s.send(Recall{t.Worker, latestAttemptRef(t)})
@@ -80,6 +86,9 @@ func (s *State) closeSweep(now time.Time, sw *sweep, why string) {
 
 // reopen lets the sweep start more trials after an edit of its file, or says why it needs none.
 func (s *State) reopen(now time.Time, sw *sweep, closeReason string) {
+	if sw.ClosedBySoftLimit && closeReason == "" {
+		return // only more time reopens it
+	}
 	if sw.Closed && sw.State == sweeps.SweepRunning {
 		sw.Reason = "" // the reason was that it had found enough
 	}

@@ -26,7 +26,7 @@ import (
 //
 // with comments between them. The events are
 //
-//	submit SWEEP trials=N [excluded=I,…] [broken=I,…] [cap=N] [retries=N] [cpus=N] [name=NAME] [priority=N] [limit=SECONDS] [most=N] [after=SWEEP] [on=PATTERN] [machines=N] [train=SECONDS]
+//	submit SWEEP trials=N [excluded=I,…] [broken=I,…] [cap=N] [retries=N] [cpus=N] [name=NAME] [priority=N] [limit=SECONDS] [soft=SECONDS] [most=N] [after=SWEEP] [on=PATTERN] [machines=N] [train=SECONDS]
 //	                                with reuse=1 it takes over results: found says which there are
 //	found SWEEP [FIRST] [ORIGIN…]   the answer to a lookup: for each of the trials - or SWEEP/INDEX#ATTEMPT
 //	                                with search=1 its trials are proposed: propose answers
@@ -425,8 +425,9 @@ func (s *story) submission(id sweeps.SweepID, args map[string]string) Event {
 		Sweep: &sweeps.Sweep{ID: id, Name: name, Reuse: args["reuse"] != ""},
 		Plan:  storyPlan{n: s.number(args["trials"]), excluded: s.numbers(args["excluded"]), broken: s.numbers(args["broken"]), chain: s.number(args["chain"])},
 		Policy: Policy{Searches: args["search"] != "", Chained: args["chain"] != "", CheckpointRetention: sweeps.Retention{Last: int(s.number(args["keep"]))}, After: strings.Fields(args["after"]), RetryOn: retryOn, RunCap: s.number(args["cap"]), MaxConcurrentTrials: int(s.number(args["most"])), Retries: int(s.number(args["retries"])), Resources: sweeps.Resources{CPUs: float64(s.number(args["cpus"])), Machines: int(s.number(args["machines"]))},
-			RetryDelay: time.Duration(s.number(args["delay"])) * time.Second,
-			Priority:   int(s.number(args["priority"])), TimeLimit: time.Duration(s.number(args["limit"])) * time.Second, TrainTime: time.Duration(s.number(args["train"])) * time.Second},
+			SoftTimeLimit: time.Duration(s.number(args["soft"])) * time.Second,
+			RetryDelay:    time.Duration(s.number(args["delay"])) * time.Second,
+			Priority:      int(s.number(args["priority"])), TimeLimit: time.Duration(s.number(args["limit"])) * time.Second, TrainTime: time.Duration(s.number(args["train"])) * time.Second},
 	}
 	if _, known := s.subs[id]; !known {
 		s.subs[id] = sub

@@ -110,6 +110,9 @@ func (c *Conclusion) cancelledLeadersNote() string {
 	text += " To finish the training, run `swath rerun " + strings.Join(trials, " ") + "`."
 	if c.file.TimeLimit > 0 { // a rerun gets the same limit again
 		text += fmt.Sprintf(" If that takes more than %s, raise `time_limit`.", c.file.TimeLimit)
+		if c.file.SoftTimeLimit == 0 {
+			text += fmt.Sprintf(" With `time_limit: {soft: %s}`, running trials finish.", c.file.TimeLimit)
+		}
 	}
 	return text
 }

@@ -50,7 +50,7 @@ func TestSummaryAccountsForUnrankedTrials(t *testing.T) {
 			"Trial 2 reached acc 0.9 and could have won, but it was cancelled and is excluded. The same holds for trial 1. " +
 				"To finish the training, run `swath rerun quickstart/2 quickstart/1`.", "time_limit",
 		},
-		"a time limit": {overX + "time_limit: 10s\n", []results.Row{finishedRow(0.5, "x", "a"), cancelledRow(0.8, "x", "b")}, "more than 10s, raise `time_limit`", "same holds"},
+		"a time limit": {overX + "time_limit: 10s\n", []results.Row{finishedRow(0.5, "x", "a"), cancelledRow(0.8, "x", "b")}, "more than 10s, raise `time_limit`. With `time_limit: {soft: 10s}`", "same holds"},
 		"a lucky seed": {
 			overX, []results.Row{finishedRow(0.8, "x", "a", "seed", int64(0)), finishedRow(0.5, "x", "b", "seed", int64(0)), cancelledRow(0.85, "x", "b", "seed", int64(1))},
 			"", "could have won",

@@ -100,6 +100,9 @@ func (s *Spec) findRequiredFeatures(given keyLookup) (n requiredFeatures) {
 			addFeature(&n.coordinator, featureGuard)
 		}
 	}
+	if value, ok := given("time_limit"); ok && value.Kind == yaml.MappingNode {
+		addFeature(&n.coordinator, sweeps.FeatureSoftTimeLimit)
+	}
 	if s.AwaitsObjective() {
 		addFeature(&n.coordinator, sweeps.FeatureOpenObjective)
 		addFeature(&n.worker, sweeps.FeatureTasks)
@@ -272,13 +275,19 @@ func mayUseUnlistedFeatures(sw *sweeps.Sweep) bool {
 		return f != anyVersion && !slices.Contains(sw.Features, f) && (bytes.Contains(sw.Source, []byte(key)) ||
 			slices.ContainsFunc(sw.Versions, func(v sweeps.Version) bool { return bytes.Contains(v.Source, []byte(key)) }))
 	}
-	return mentions("guard", featureGuard) || slices.ContainsFunc(fileKeys, func(k fileKey) bool { return mentions(k.name, k.coordinator) })
+	return mentions("guard", featureGuard) || mentions("time_limit", sweeps.FeatureSoftTimeLimit) ||
+		slices.ContainsFunc(fileKeys, func(k fileKey) bool { return mentions(k.name, k.coordinator) })
 }
 
 // featuresOf returns the features that the versions of a sweep's file need, or nothing if one cannot be read.
 func featuresOf(sw *sweeps.Sweep) (list []sweeps.Feature) {
 	for _, v := range append(slices.Clip(sw.Versions), sweeps.Version{Source: sw.Source, File: sw.File}) {
 		s, err := Parse(v.Source, v.File)
+		if err != nil { // releases ignored any list or mapping under time_limit, even one that is now a mistake
+			addFeature(&list, sweeps.FeatureSoftTimeLimit)
+			others := sweeps.MissingFeatures(sweeps.Features(), []sweeps.Feature{sweeps.FeatureSoftTimeLimit})
+			s, err = Parse(disableKeys(v.Source, others), v.File)
+		}
 		if err != nil {
 			return nil
 		}
@@ -360,6 +369,11 @@ func disableKeys(source []byte, have []sweeps.Feature) []byte {
 				return !isNull(e.value) && !isFalseOrEmptyList(e.value) && d.replaceScalarInSource(e.at, strconv.Quote(ignoredPrefix+e.key))
 			})
 		}
+	}
+	if !slices.Contains(have, sweeps.FeatureSoftTimeLimit) {
+		rewrite("time_limit", func(d *decoder, e entry) bool {
+			return e.value.Kind != yaml.ScalarNode && d.replaceScalarInSource(e.at, strconv.Quote(ignoredPrefix+e.key))
+		})
 	}
 	if !slices.Contains(have, featureGuard) {
 		for _, key := range guardedKeys {

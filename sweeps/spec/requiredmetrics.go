@@ -112,7 +112,7 @@ func (s *Spec) describeSpentBudget(sw *sweeps.Sweep) string {
 	switch {
 	case s.RunCap > leastInitialTrials && 2*sw.DispatchedTrials > s.RunCap && !completesSchedule:
 		return fmt.Sprintf("method %s has chosen %d trials without results, which is more than half of run_cap", s.Method, sw.DispatchedTrials)
-	case s.TimeLimit > 0 && 2*sw.RunTime > s.TimeLimit:
+	case s.FirstTimeLimit() > 0 && 2*sw.RunTime > s.FirstTimeLimit():
 		return fmt.Sprintf("method %s has spent more than half of time_limit without results", s.Method)
 	}
 	return ""

@@ -1,22 +1,100 @@
 package spec
 
 import (
+	"cmp"
 	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"go.yaml.in/yaml/v3"
 
 	"swath/sweeps"
 )
 
-// WithTimeLimit returns a sweep file with another time_limit. text is written as in a sweep file.
+// decodeTimeLimit decodes a duration, which is a hard limit, or a mapping with the keys soft and hard.
+func (d *decoder) decodeTimeLimit(n *yaml.Node) (soft, hard time.Duration) {
+	if n.Kind == yaml.ScalarNode {
+		return 0, d.decodeDuration(n, "time_limit")
+	}
+	if n.Kind != yaml.MappingNode || len(n.Content) == 0 {
+		d.errorf(n, "time_limit needs a duration, or a soft or hard limit; hint: write time_limit: {soft: 10h, hard: 12h}")
+		return 0, 0
+	}
+	entries, _ := d.decodeMapping(n, "time_limit")
+	for _, e := range entries {
+		switch e.key {
+		case "soft":
+			soft = d.decodeDuration(e.value, "time_limit.soft")
+		case "hard":
+			hard = d.decodeDuration(e.value, "time_limit.hard")
+		default:
+			d.reportUnknownKey(e, "time_limit", []string{"soft", "hard"})
+		}
+	}
+	if hard > 0 && soft >= hard {
+		d.errorf(n, "the soft time limit of %s must be below the hard limit of %s; hint: raise or remove hard", soft, hard)
+	}
+	return soft, hard
+}
+
+// WithTimeLimit returns a sweep file with another hard time limit. text is written as in a sweep file. A soft limit stays.
 func WithTimeLimit(source []byte, text string) ([]byte, error) {
 	d := &decoder{}
 	limit := d.decodeDuration(parseNode(text), "--time-limit")
 	if len(d.errs) > 0 {
 		return nil, fmt.Errorf("%w: %s", sweeps.ErrInvalid, d.errs[0].Message)
 	}
+	var soft time.Duration
+	if old := topLevelValues(source)["time_limit"]; old != nil && old.Kind == yaml.MappingNode {
+		soft, _ = d.decodeTimeLimit(old)
+	}
+	switch {
+	case len(d.errs) > 0: // the mistake may hide a soft limit, so it stays, and is reported with its line
+		return source, nil
+	case soft >= limit:
+		return nil, fmt.Errorf("%w: --time-limit sets the hard limit, which must be above the soft limit of %s; hint: lower time_limit.soft in the sweep file", sweeps.ErrInvalid, soft)
+	case soft > 0:
+		return withTopLevelKey(source, "time_limit", fmt.Sprintf("{soft: %s, hard: %s}", soft, limit)), nil
+	}
 	return withTopLevelKey(source, "time_limit", limit.String()), nil
 }
 
-// OutOfTime reports whether a sweep with this file has ended because it used up its time limit.
+// ForWorkerWithoutTasks returns a sweep for a worker that parses the file itself. That worker would reject a mapping under time_limit,
+// although only the coordinator applies it.
+// Compatibility: needed for releases up to 91d8aa0.
+func ForWorkerWithoutTasks(sw *sweeps.Sweep) *sweeps.Sweep {
+	if !slices.Contains(sw.Features, sweeps.FeatureSoftTimeLimit) {
+		return sw
+	}
+	c := sw.Clone()
+	c.Source = withTopLevelKey(sw.Source, "time_limit", "null")
+	return c
+}
+
+// FirstTimeLimit returns the run time after which no new trial starts; 0 for no limit.
+func (s *Spec) FirstTimeLimit() time.Duration { return cmp.Or(s.SoftTimeLimit, s.TimeLimit) }
+
+// HasTimeLeft reports whether the time limits let a sweep with this file start new trials.
+func (s *Spec) HasTimeLeft(sw *sweeps.Sweep) bool {
+	return s.FirstTimeLimit() == 0 || sw.RunTime < s.FirstTimeLimit()
+}
+
+// OutOfTime reports whether a sweep with this file has ended because it used up its soft or hard time limit.
 func (s *Spec) OutOfTime(sw *sweeps.Sweep) bool {
-	return sw.State == sweeps.SweepCancelled && s.TimeLimit > 0 && sw.RunTime >= s.TimeLimit
+	return sw.State == sweeps.SweepCancelled && !s.HasTimeLeft(sw)
+}
+
+// RaisesTimeLimitOf reports whether the file raises or removes a time limit of an earlier one.
+func (s *Spec) RaisesTimeLimitOf(before *Spec) bool {
+	isRaised := func(from, to time.Duration) bool { return cmp.Or(to, math.MaxInt64) > cmp.Or(from, math.MaxInt64) }
+	return isRaised(before.FirstTimeLimit(), s.FirstTimeLimit()) || isRaised(before.TimeLimit, s.TimeLimit)
+}
+
+// DescribeTimeLimitRaise says how to continue a sweep that is [Spec.OutOfTime].
+func (s *Spec) DescribeTimeLimitRaise(sw *sweeps.Sweep) string {
+	if s.SoftTimeLimit > 0 {
+		return fmt.Sprintf("raise `time_limit.soft` above the %s that it has used", sw.RunTime.Round(time.Second))
+	}
+	return "raise `time_limit` or --time-limit"
 }

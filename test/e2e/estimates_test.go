@@ -28,6 +28,8 @@ func TestPlanOfASearch(t *testing.T) {
 	plan("run_cap: 40\nmax_concurrent_trials: 2", "--trial-time", "30m", "--slots", "8").WantStderr(t, "trials of 30m00s, 2 at a time: 40 trials take 10h")
 	plan("run_cap: 40\ntime_limit: 2s", "--trial-time", "950ms", "--slots", "1").
 		WantStderr(t, "trials of 950ms, 1 at a time: 40 trials take 38s; the time limit of 2.0s is enough for 2 trials")
+	plan("run_cap: 40\ntime_limit: {soft: 2s}", "--trial-time", "950ms", "--slots", "1").WantStderr(t, "the soft time limit of 2.0s is enough for 3 trials")
+	plan("run_cap: 40\ntime_limit: {soft: 2s, hard: 2.5s}", "--trial-time", "950ms", "--slots", "1").WantStderr(t, "is enough for 2 trials")
 	plan("", "--trial-time", "1h", "--slots", "3").WantStderr(t, "a day is enough for 72 trials")
 	if o := harness.RunInProcess(t, "plan", "x.yaml", "--trial-time", "0s"); o.Code != 2 {
 		t.Errorf("a trial time of 0: exit code %d", o.Code)

@@ -1,0 +1,95 @@
+package spec
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"swath/sweeps"
+)
+
+const limitedGrid = "method: grid\nprogram: t.py\nparameters: {x: {values: [1, 2]}}\ntime_limit: "
+
+func parseTimeLimit(t *testing.T, source []byte) *Spec {
+	t.Helper()
+	s, err := Parse(source, "s.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func TestTimeLimitForms(t *testing.T) {
+	for value, want := range map[string][2]time.Duration{
+		"12h":                    {0, 12 * time.Hour},
+		"{hard: 12h}":            {0, 12 * time.Hour},
+		"{soft: 90}":             {90 * time.Second, 0},
+		"{soft: 10h, hard: 12h}": {10 * time.Hour, 12 * time.Hour},
+	} {
+		s := parseTimeLimit(t, []byte(limitedGrid+value))
+		if got := [2]time.Duration{s.SoftTimeLimit, s.TimeLimit}; got != want {
+			t.Errorf("%s gives the limits %v, want %v", value, got, want)
+		}
+		needsFeature := slices.Contains(s.CoordinatorFeatures(), sweeps.FeatureSoftTimeLimit)
+		if needsFeature != strings.HasPrefix(value, "{") || len(s.Requirements()) > 0 {
+			t.Errorf("%s needs %v of the coordinator, and %v of workers", value, s.CoordinatorFeatures(), s.Requirements())
+		}
+	}
+}
+
+func TestBadTimeLimits(t *testing.T) {
+	for value, want := range map[string]string{
+		"{}":                   "needs a duration, or a soft or hard limit",
+		"[10h, 12h]":           "hint: write time_limit: {soft: 10h, hard: 12h}",
+		"{sotf: 1h}":           `unknown key "sotf" in time_limit; did you mean "soft"?`,
+		"{soft: soon}":         "time_limit.soft must be a duration",
+		"{soft: }":             "time_limit.soft must be a duration",
+		"{hard: 0}":            "time_limit.hard must be a duration",
+		"{soft: 1h, hard: 1h}": "must be below the hard limit",
+	} {
+		if _, err := Parse([]byte(limitedGrid+value), "s.yaml"); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s gives the error %v, want %q", value, err, want)
+		}
+	}
+}
+
+func TestTimeLimitFlagKeepsTheSoftLimit(t *testing.T) {
+	file := []byte(limitedGrid + "\n  soft: 1h\n  hard: 2h\n")
+	source, err := WithTimeLimit(file, "3h")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if s := parseTimeLimit(t, source); s.SoftTimeLimit != time.Hour || s.TimeLimit != 3*time.Hour {
+		t.Errorf("the file became %s", source)
+	}
+	if _, err := WithTimeLimit(file, "1h"); err == nil {
+		t.Error("a hard limit that equals the soft one is accepted")
+	}
+	misspelled := limitedGrid + "{sotf: 1h}"
+	if source, _ := WithTimeLimit([]byte(misspelled), "3h"); string(source) != misspelled {
+		t.Errorf("the mistake is hidden: %s", source)
+	}
+}
+
+func TestRaisesTimeLimitOf(t *testing.T) {
+	before := parseTimeLimit(t, []byte(limitedGrid+"{soft: 1h, hard: 2h}"))
+	for value, want := range map[string]bool{
+		"{soft: 1h, hard: 2h}": false, "{soft: 30m, hard: 2h}": false, "1h": false,
+		"{soft: 90m, hard: 2h}": true, "{soft: 1h, hard: 3h}": true, "2h": true, "null": true,
+	} {
+		if got := parseTimeLimit(t, []byte(limitedGrid+value)).RaisesTimeLimitOf(before); got != want {
+			t.Errorf("%s: got %t, want %t", value, got, want)
+		}
+	}
+}
+
+func TestWorkerWithoutTasksGetsNoSoftLimit(t *testing.T) {
+	sw := &sweeps.Sweep{Source: []byte(limitedGrid + "{soft: 1h}\n"), Features: []sweeps.Feature{sweeps.FeatureSoftTimeLimit}}
+	if got := ForWorkerWithoutTasks(sw).Source; parseTimeLimit(t, got).FirstTimeLimit() != 0 {
+		t.Errorf("the worker gets %s", got)
+	}
+	if parseTimeLimit(t, sw.Source).SoftTimeLimit == 0 {
+		t.Error("the stored file has changed")
+	}
+}
