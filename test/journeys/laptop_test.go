@@ -29,13 +29,19 @@ func TestALaptopChangesNetworks(t *testing.T) {
 	laptop.rename("dhcp-17.campus.example")
 	laptop.ok("swath status lr-search").WantStdout(t, "running")
 
-	// swath is killed. The next run gets the home immediately, and adopts the trial that is still running.
+	// swath is killed. The next run gets the home immediately, and adopts the trial that is still running. A soft time limit lets that
+	// trial finish, and a higher one continues the sweep.
 	laptop.ok("kill -KILL $(cat ~/run.pid)")
 	run.Wait()
 	l.allow(allTrials)
-	if o := laptop.ok("swath run sweep.yaml --slots 1"); regexp.MustCompile("lock to expire|keeper").MatchString(o.Err) {
+	file := laptop.read("project/sweep.yaml")
+	laptop.write("project/sweep.yaml", file+"time_limit: {soft: 1ms}\n")
+	o := laptop.ok("swath run sweep.yaml --slots 1").WantStderr(t, "it reached its soft time limit")
+	if regexp.MustCompile("lock to expire|keeper").MatchString(o.Err) {
 		t.Errorf("the run did not resume cleanly:\n%s", o.Err)
 	}
+	laptop.write("project/sweep.yaml", file+"time_limit: {soft: 1h}\n")
+	laptop.ok("swath run sweep.yaml --slots 1")
 	l.checkResults("lr-search")
 
 	// The link of swath up opens the dashboard.
