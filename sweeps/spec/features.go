@@ -283,7 +283,7 @@ func mayUseUnlistedFeatures(sw *sweeps.Sweep) bool {
 func featuresOf(sw *sweeps.Sweep) (list []sweeps.Feature) {
 	for _, v := range append(slices.Clip(sw.Versions), sweeps.Version{Source: sw.Source, File: sw.File}) {
 		s, err := Parse(v.Source, v.File)
-		if err != nil { // releases ignored any list or mapping under time_limit, even one that is now a mistake
+		if err != nil { // releases ignored any mapping under time_limit, even one that is now a mistake
 			addFeature(&list, sweeps.FeatureSoftTimeLimit)
 			others := sweeps.MissingFeatures(sweeps.Features(), []sweeps.Feature{sweeps.FeatureSoftTimeLimit})
 			s, err = Parse(disableKeys(v.Source, others), v.File)

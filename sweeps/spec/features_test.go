@@ -74,8 +74,7 @@ func TestPinFeatures(t *testing.T) {
 		"ignored before an edit": {file: grid + newer, edited: grid + newer + "retries: 1", ran: grid, ignored: "grace, baseline, guard"},
 		"ignored train_time":     {file: grid + "train_time: 1m", ran: grid, ignored: "train_time"},
 		"ignored soft limit":     {file: grid + "time_limit: {soft: 1h}", listed: []sweeps.Feature{"guard"}, ignored: "time_limit.soft"},
-		"ignored bad limit":      {file: grid + "time_limit: {hours: 1}", listed: []sweeps.Feature{"guard"}, ignored: "time_limit.soft"},
-		"ignored list of limits": {file: grid + "time_limit: [1h, 2h]", listed: []sweeps.Feature{"guard"}, ignored: "time_limit.soft"},
+		"ignored bad limit":      {file: grid + "time_limit: {soft: soon}", listed: []sweeps.Feature{"guard"}, ignored: "time_limit.soft"},
 		"not started":            {file: grid + newer},
 		"not listed":             {file: grid + newer, listed: []sweeps.Feature{"early_terminate", "guard", "baseline"}, ignored: "grace"},
 	} {

@@ -12,13 +12,21 @@ import (
 	"swath/sweeps"
 )
 
+const timeLimitUsage = "it needs a duration, or a soft or hard limit; hint: write time_limit: {soft: 10h, hard: 12h}"
+
+// hasSoftOrHardKey tells swath's mapping under time_limit from a setting of another program, which a W&B file may have there.
+func hasSoftOrHardKey(n *yaml.Node) bool {
+	entries, _ := (&decoder{intendedKeys: map[string]bool{}}).decodeMapping(n, "time_limit")
+	return slices.ContainsFunc(entries, func(e entry) bool { return e.key == "soft" || e.key == "hard" })
+}
+
 // decodeTimeLimit decodes a duration, which is a hard limit, or a mapping with the keys soft and hard.
 func (d *decoder) decodeTimeLimit(n *yaml.Node) (soft, hard time.Duration) {
 	if n.Kind == yaml.ScalarNode {
 		return 0, d.decodeDuration(n, "time_limit")
 	}
 	if n.Kind != yaml.MappingNode || len(n.Content) == 0 {
-		d.errorf(n, "time_limit needs a duration, or a soft or hard limit; hint: write time_limit: {soft: 10h, hard: 12h}")
+		d.errorf(n, "time_limit is invalid: %s", timeLimitUsage)
 		return 0, 0
 	}
 	entries, _ := d.decodeMapping(n, "time_limit")
@@ -46,7 +54,7 @@ func WithTimeLimit(source []byte, text string) ([]byte, error) {
 		return nil, fmt.Errorf("%w: %s", sweeps.ErrInvalid, d.errs[0].Message)
 	}
 	var soft time.Duration
-	if old := topLevelValues(source)["time_limit"]; old != nil && old.Kind == yaml.MappingNode {
+	if old := topLevelValues(source)["time_limit"]; old != nil && hasSoftOrHardKey(old) {
 		soft, _ = d.decodeTimeLimit(old)
 	}
 	switch {

@@ -1,6 +1,8 @@
 package spec
 
 import (
+	"bytes"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -40,9 +42,7 @@ func TestTimeLimitForms(t *testing.T) {
 
 func TestBadTimeLimits(t *testing.T) {
 	for value, want := range map[string]string{
-		"{}":                   "needs a duration, or a soft or hard limit",
-		"[10h, 12h]":           "hint: write time_limit: {soft: 10h, hard: 12h}",
-		"{sotf: 1h}":           `unknown key "sotf" in time_limit; did you mean "soft"?`,
+		"{sotf: 1h, hard: 2h}": `unknown key "sotf" in time_limit; did you mean "soft"?`,
 		"{soft: soon}":         "time_limit.soft must be a duration",
 		"{soft: }":             "time_limit.soft must be a duration",
 		"{hard: 0}":            "time_limit.hard must be a duration",
@@ -50,6 +50,23 @@ func TestBadTimeLimits(t *testing.T) {
 	} {
 		if _, err := Parse([]byte(limitedGrid+value), "s.yaml"); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s gives the error %v, want %q", value, err, want)
+		}
+	}
+}
+
+// Released versions ran such W&B files with a warning, and refused other files.
+func TestTimeLimitOfAnotherProgram(t *testing.T) {
+	const hint = "hint: write time_limit: {soft: 10h, hard: 12h}"
+	for _, value := range []string{"{}", "{hours: 2}", "[10h, 12h]"} {
+		file := []byte(limitedGrid + value)
+		if s := parseTimeLimit(t, file); s.FirstTimeLimit() != 0 || !strings.Contains(fmt.Sprint(s.Warnings), hint) {
+			t.Errorf("%s gives the limit %s, and the warnings %v", value, s.FirstTimeLimit(), s.Warnings)
+		}
+		if source, err := WithTimeLimit(file, "3h"); err != nil || parseTimeLimit(t, source).TimeLimit != 3*time.Hour {
+			t.Errorf("--time-limit turns %s into %s, with the error %v", value, source, err)
+		}
+		if _, err := Parse(bytes.Replace(file, []byte("grid"), []byte("sobol"), 1), "s.yaml"); err == nil {
+			t.Errorf("%s is accepted in a file that W&B cannot run", value)
 		}
 	}
 }
@@ -66,7 +83,7 @@ func TestTimeLimitFlagKeepsTheSoftLimit(t *testing.T) {
 	if _, err := WithTimeLimit(file, "1h"); err == nil {
 		t.Error("a hard limit that equals the soft one is accepted")
 	}
-	misspelled := limitedGrid + "{sotf: 1h}"
+	misspelled := limitedGrid + "{sotf: 1h, hard: 2h}"
 	if source, _ := WithTimeLimit([]byte(misspelled), "3h"); string(source) != misspelled {
 		t.Errorf("the mistake is hidden: %s", source)
 	}

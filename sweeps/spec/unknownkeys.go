@@ -86,6 +86,8 @@ func (c *keyChecker) acceptSwathKey(e entry) bool {
 		c.unknownKeys = append(c.unknownKeys, e)
 	case mayBeForeign && e.key == "trainer":
 		c.warnf(e.at, "trainer has no effect, because program or command specifies what runs")
+	case mayBeForeign && e.key == "time_limit" && e.value.Kind != yaml.ScalarNode && !hasSoftOrHardKey(e.value):
+		c.warnf(e.at, "time_limit has no effect: %s", timeLimitUsage)
 	case mayBeForeign && !keyAccepts(e.key, e.value):
 		c.warnf(e.at, "%s has no effect, because it cannot be %s", e.key, describeNode(e.value))
 	default:
