@@ -71,7 +71,8 @@ func (s *State) reserveRoom(now time.Time, l priorityLevel, forAllTrials bool) {
 	for _, sw := range l.ready {
 		r, machines := sw.request, sw.machinesPerTrial()
 		candidates := &r.fragmentedWorkers
-		if machines > 1 || (forAllTrials && len(r.fragmentedWorkers.list)+len(r.nearlyFreeWorkers.list) == 0) {
+		isUsable := func(w *worker) bool { return !s.avoidsWorker(sw, w) }
+		if machines > 1 || (forAllTrials && r.fragmentedWorkers.firstMatch(isUsable) == nil && r.nearlyFreeWorkers.firstMatch(isUsable) == nil) {
 			candidates = &r.suitableWorkers
 		}
 		if len(candidates.list) == 0 || (forAllTrials && machines > 1) {
