@@ -106,4 +106,5 @@
 //	I17 An attempt on several machines is on all of them, each on another worker, until it has
 //	    ended on the last. The programs of two attempts never meet on one port.
 //	I18 A trial counts as the retry of a crash only until it has ended.
+//	I19 A sweep past its soft time limit has no new trial to start.
 package dispatch
