@@ -34,6 +34,8 @@ type Measurement struct {
 	GPUMemory float64 `json:"gpu_memory,omitempty"` // in GiB
 	// SharedWorker says that another trial ran on the worker for some of the time.
 	SharedWorker bool `json:"shared_worker,omitempty"`
+	// MissedSamples says that the script has run while its worker was down.
+	MissedSamples bool `json:"missed_samples,omitempty"`
 	// Resumed says that the measurement includes that of a checkpoint.
 	Resumed bool `json:"resumed,omitempty"`
 }
@@ -41,11 +43,12 @@ type Measurement struct {
 // Plus returns the measurement of a training that has two parts.
 func (m Measurement) Plus(other Measurement) Measurement {
 	return Measurement{
-		Seconds:      m.Seconds + other.Seconds,
-		Memory:       max(m.Memory, other.Memory),
-		GPUMemory:    max(m.GPUMemory, other.GPUMemory),
-		SharedWorker: m.SharedWorker || other.SharedWorker,
-		Resumed:      m.Resumed || other.Resumed,
+		Seconds:       m.Seconds + other.Seconds,
+		Memory:        max(m.Memory, other.Memory),
+		GPUMemory:     max(m.GPUMemory, other.GPUMemory),
+		SharedWorker:  m.SharedWorker || other.SharedWorker,
+		MissedSamples: m.MissedSamples || other.MissedSamples,
+		Resumed:       m.Resumed || other.Resumed,
 	}
 }
 

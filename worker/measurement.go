@@ -1,11 +1,13 @@
 package worker
 
 import (
+	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"swath/internal/fileio"
 	"swath/sweeps"
 	"swath/worker/exec"
 	"swath/worker/gpu"
@@ -24,17 +26,45 @@ type attemptMeter struct {
 	measured    sweeps.Measurement // without the time
 }
 
+// meterFile, in an attempt's directory, has the peaks so far, for an agent that takes the attempt over.
+const meterFile = "meter.json"
+
+// measures reports whether the attempt's sweep has a measured metric.
+func (at *attempt) measures(metric string) bool {
+	return slices.Contains(sweeps.MeasuredMetrics(at.task.Metrics), metric)
+}
+
+func (at *attempt) samplesGPUs() bool {
+	return at.measures(sweeps.MeasuredGPUMemory) && len(at.start.GPUs) > 0
+}
+
+func (at *attempt) samplesMemory() bool {
+	return at.measures(sweeps.MeasuredMemory) || at.samplesGPUs()
+}
+
+// saveMeter needs the meter's lock.
+func (at *attempt) saveMeter() {
+	_ = fileio.ReplaceJSON(filepath.Join(at.dir, meterFile), at.measuredSoFar()) // an agent that needs the file also warns about missed samples
+}
+
+// restoreMeter continues from the peaks that an earlier agent has seen. hasRunAlone says that the script may have run without an agent.
+func (at *attempt) restoreMeter(hasRunAlone bool) {
+	if at.samplesMemory() {
+		err := fileio.ReadJSON(filepath.Join(at.dir, meterFile), &at.meter.measured)
+		at.meter.measured = at.meter.measured.Plus(sweeps.Measurement{MissedSamples: hasRunAlone || err != nil})
+	}
+}
+
 // beginMeasuring says that the attempt's script runs.
 func (at *attempt) beginMeasuring(proc process) {
 	scripts, m := &at.agent.scripts, &at.meter
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.measured.SharedWorker = scripts.running.Add(1) > 1
+	m.measured = m.measured.Plus(sweeps.Measurement{SharedWorker: scripts.running.Add(1) > 1})
 	m.startNumber = scripts.started.Add(1)
-	names := sweeps.MeasuredMetrics(at.task.Metrics)
-	readsGPUs := slices.Contains(names, sweeps.MeasuredGPUMemory) && len(at.start.GPUs) > 0
-	if readsGPUs || slices.Contains(names, sweeps.MeasuredMemory) {
-		at.agent.pool.Go(func() { at.watchPeakMemory(proc, readsGPUs) })
+	if at.samplesMemory() {
+		at.saveMeter() // a pooled directory may have the file of another attempt
+		at.agent.pool.Go(func() { at.watchPeakMemory(proc) })
 	}
 }
 
@@ -70,7 +100,7 @@ func (at *attempt) measureUntil(end time.Time) sweeps.Measurement {
 }
 
 // watchPeakMemory samples the memory of a running script. The series of package usage are too coarse to rank trials by their peaks.
-func (at *attempt) watchPeakMemory(proc process, readsGPUs bool) {
+func (at *attempt) watchPeakMemory(proc process) {
 	// A sample may take a fiftieth of the time, but even a short trial gets about ten.
 	const minPause, costFactor, minSamples = 100 * time.Millisecond, 50, 10
 	for pause := minPause; ; {
@@ -82,17 +112,26 @@ func (at *attempt) watchPeakMemory(proc process, readsGPUs bool) {
 		case <-time.After(pause):
 		}
 		began := time.Now()
-		sample := sweeps.Measurement{Memory: usage.MemoryOfTree(proc.Pid())}
-		if readsGPUs {
+		sample := sweeps.Measurement{Memory: usage.PeakMemoryOfTree(proc.Pid())}
+		if at.samplesGPUs() {
 			reading, _ := gpu.Read(at.haltCtx) // the GPU tracker reports a driver that fails
 			own := gpu.Trial{PID: proc.Pid(), Report: exec.ReportFile(at.dir), GPUs: at.start.GPUs}
 			if bytes := reading.UsageOf(own, at.agent.trialsOnGPUs()).Memory; bytes != nil {
 				sample.GPUMemory = *bytes / sweeps.GiB
 			}
 		}
-		at.meter.mu.Lock()
-		at.meter.measured = at.meter.measured.Plus(sample)
-		at.meter.mu.Unlock()
+		at.addSample(sample)
 		pause = max(minPause, min(costFactor*time.Since(began), time.Since(proc.StartTime())/minSamples))
+	}
+}
+
+func (at *attempt) addSample(sample sweeps.Measurement) {
+	m := &at.meter
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	before := m.measured
+	m.measured = m.measured.Plus(sample)
+	if m.measured != before && m.startNumber > 0 { // after the script's end, the directory may belong to another attempt
+		at.saveMeter()
 	}
 }

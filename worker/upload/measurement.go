@@ -35,19 +35,26 @@ func (at *Attempt) measurementAtSave(then exec.Moment, written time.Time) (*swee
 	return at.measurementUntil(written, read), err
 }
 
-// FinalMeasurement returns the measurement of an attempt that has succeeded, and the doubts about its time; nil if there is none.
+// FinalMeasurement returns the measurement of an attempt that finishes its trial, and the doubts about it; nil if there is none.
 func (at *Attempt) FinalMeasurement(read exec.Position) (m *sweeps.Measurement, hints []sweeps.Hint) {
 	if at.Measure == nil || at.IsLocalOnly {
 		return nil, nil
 	}
 	m = at.measurementUntil(time.Now(), read)
-	isTimed := slices.Contains(sweeps.MeasuredMetrics(at.Task.Metrics), sweeps.MeasuredDuration) && !read.Has(sweeps.MeasuredDuration)
-	if m == nil || !isTimed {
-		return m, nil
+	if m == nil {
+		return nil, nil
+	}
+	names := slices.DeleteFunc(sweeps.MeasuredMetrics(at.Task.Metrics), read.Has)
+	if m.MissedSamples && slices.ContainsFunc(names, func(name string) bool { return name != sweeps.MeasuredDuration }) {
+		hints = append(hints, sweeps.Hintf(sweeps.WarnMeasurement, "its memory was not sampled while its worker was down, so its peak may be higher; "+
+			"hint: to measure it again, use `swath rerun` with --fresh"))
+	}
+	if !slices.Contains(names, sweeps.MeasuredDuration) {
+		return m, hints
 	}
 	if m.SharedWorker {
 		hints = append(hints, sweeps.Hintf(sweeps.WarnTiming, "it shared its worker with other trials, which may have increased its %s; "+
-			"hint: for comparable times, give each worker one slot with --slots 1", sweeps.MeasuredDuration))
+			"hint: for comparable times, repeat it with `swath rerun` and --fresh, and run one trial per machine with --slots 1", sweeps.MeasuredDuration))
 	}
 	if m.Resumed && !at.showsContinuation(at.readRestoreRecord(), read) {
 		hints = append(hints, sweeps.Hintf(sweeps.WarnMeasurement, "its %s includes the time up to its checkpoint, but its output does not show that it "+

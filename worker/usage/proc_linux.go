@@ -69,6 +69,14 @@ func memoryOf(pids []int) (bytes int64) {
 	return bytes
 }
 
+// peakMemoryOf returns the most resident memory that a process has had since it started its program.
+func peakMemoryOf(pid int) int64 {
+	status, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/status") // it may have ended
+	_, rest, _ := strings.Cut(string(status), "VmHWM:")
+	kibibytes, _, _ := strings.Cut(rest, "kB")
+	return parseIntOrZero(strings.TrimSpace(kibibytes)) << 10
+}
+
 // threadCPUTime returns the CPU time of this thread.
 func threadCPUTime() time.Duration {
 	var t unix.Timespec

@@ -19,5 +19,8 @@ func threadCPUTime() time.Duration { return 0 }
 // memoryOf is not known here.
 func memoryOf([]int) int64 { return 0 }
 
+// peakMemoryOf is not known here.
+func peakMemoryOf(int) int64 { return 0 }
+
 // networkBytes is not known here.
 func networkBytes() int64 { return -1 }

@@ -136,10 +136,14 @@ func (m *Meter) Sample(now time.Time, trials []Trial) (due []Points, pause time.
 
 const mebi = 1 << 20
 
-// MemoryOfTree returns the GiB that a process and its descendants use now; 0 if that is not known.
-func MemoryOfTree(leader int) float64 {
+// PeakMemoryOfTree returns the GiB that a process and its descendants use now, or more if one of them alone has used more; 0 if that is not known.
+func PeakMemoryOfTree(leader int) float64 {
 	pidsByLeader, _ := exec.ProcessTrees([]int{leader})
-	return float64(memoryOf(pidsByLeader[leader])) / sweeps.GiB
+	bytes := memoryOf(pidsByLeader[leader])
+	for _, pid := range pidsByLeader[leader] {
+		bytes = max(bytes, peakMemoryOf(pid))
+	}
+	return float64(bytes) / sweeps.GiB
 }
 
 func (tu *trialUsage) add(name string, x, weight float64) {
