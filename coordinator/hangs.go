@@ -1,9 +1,8 @@
 package coordinator
 
 import (
-	"time"
-
 	"fmt"
+	"time"
 
 	"swath/coordinator/dispatch"
 	"swath/sweeps"
@@ -72,11 +71,15 @@ func (s *Session) finishAttempt(ref sweeps.AttemptRef, out *sweeps.Outcome, ran 
 	if err != nil {
 		return nil, err
 	}
-	isFullyTrained, err := s.c.checks.IsFullyTrained(file, ref.TrialKey, metrics)
-	if isFullyTrained {
-		out.Class, out.Message = sweeps.ClassOK, ""
-		out.AddHints(ref.Index, sweeps.Hintf(sweeps.WarnNoExit, "silence_timeout stopped it, but it is ranked, because it has as many values as the "+
-			"complete trials; a last step, such as saving its model, may be missing; hint: the end of its log shows where it hung"))
+	measured, err := s.c.curves.MeasuredMetrics(sw.ID, file)
+	if err != nil {
+		return nil, err
 	}
-	return metrics, err
+	if isFullyTrained, err := s.c.checks.IsFullyTrained(file, ref.TrialKey, metrics, measured); !isFullyTrained {
+		return metrics, err
+	}
+	out.Class, out.Message = sweeps.ClassOK, ""
+	out.AddHints(ref.Index, sweeps.Hintf(sweeps.WarnNoExit, "silence_timeout stopped it, but it is ranked, because it has as many values as the "+
+		"complete trials; a last step, such as saving its model, may be missing; hint: the end of its log shows where it hung"))
+	return s.c.curves.MeasureLateSuccess(ref, out, max(0, ran-file.SilenceTimeout))
 }

@@ -12,7 +12,8 @@ import (
 
 // hardwareWarnings warns if a sweep compares the times of trials that ran on different kinds of workers.
 func (c *Coordinator) hardwareWarnings(sw *sweeps.Sweep, file *spec.Spec) sweeps.Warnings {
-	if sw.Counts.Finished == 0 || !slices.Contains(file.MeasuredMetrics(), sweeps.MeasuredDuration) {
+	measured, _ := c.curves.MeasuredMetrics(sw.ID, file) // MetricWarnings logs the error
+	if sw.Counts.Finished == 0 || !slices.Contains(measured, sweeps.MeasuredDuration) {
 		return nil
 	}
 	trials, err := c.trialCache.trials(sw.ID, c.readAllTrials)
@@ -21,7 +22,7 @@ func (c *Coordinator) hardwareWarnings(sw *sweeps.Sweep, file *spec.Spec) sweeps
 	}
 	kinds := map[string]bool{}
 	for _, t := range trials {
-		if t.Completion(sweeps.MeasuredDuration) != sweeps.CompletionFull {
+		if t.State != sweeps.TrialFinished || t.Metrics[sweeps.MeasuredDuration].Count == 0 {
 			continue
 		}
 		for _, a := range t.AllAttempts() {

@@ -8,18 +8,19 @@ import (
 	"time"
 
 	"swath/sweeps"
+	"swath/sweeps/search"
 	"swath/sweeps/spec"
 )
 
 // The time and the memory that a sweep file names become series of one value, so they work wherever a reported metric does. Only a complete
-// training gets them, because one that was stopped early would win by being short.
+// training gets them, because one that was pruned would win by being short.
 
-// recordMeasurement adds the measured metrics that the script has not reported to the series and the summaries of a successful attempt.
+// recordMeasurement adds the measured metrics that are missing to the series and the summaries of a complete training.
 // The worker's measurement may be nil or incomplete. The missing values are then estimated, and the result is a warning about that.
 func (c *Curves) recordMeasurement(file *spec.Spec, ref sweeps.AttemptRef, m *sweeps.Measurement, ran time.Duration, metrics map[string]sweeps.Summary) (warning sweeps.Hint, err error) {
-	missing := (&sweeps.Trial{Metrics: metrics}).MissingMetrics(file.MeasuredMetrics())
-	if len(missing) == 0 {
-		return warning, nil
+	missing, err := c.selectMetricsToMeasure(file, ref, metrics)
+	if err != nil || len(missing) == 0 {
+		return warning, err
 	}
 	attempts, err := c.TrainingAttempts(ref)
 	if err != nil {
@@ -53,6 +54,9 @@ func (c *Curves) recordMeasurement(file *spec.Spec, ref sweeps.AttemptRef, m *sw
 	if len(estimated) > 0 {
 		warning = sweeps.Hintf(sweeps.WarnMeasurement, "its %s is only an estimate from the records of its attempts, which include lost work, miss short peaks, "+
 			"and do not show whether it shared its worker; hint: to measure it, rerun the trial on a current worker", strings.Join(estimated, " and "))
+	}
+	if err := c.storeMeasuredMarks(ref, points); err != nil { // first, so that a repetition after a crash does not take the values for reported ones
+		return warning, err
 	}
 	return warning, c.appendPoints(ref, points)
 }
@@ -100,17 +104,43 @@ func (c *Curves) measureAttempt(ref sweeps.AttemptRef, out *sweeps.Outcome, ran 
 	m := out.Measurement
 	out.Measurement = nil // the series have it
 	file, err := c.currentSpec(ref.Sweep)
-	if file == nil || !out.OK() {
+	if file == nil || len(file.MeasuredMetrics()) == 0 {
 		return err
+	}
+	t, err := c.readTrial(ref.TrialKey)
+	if err != nil {
+		return ignoreNotFound(err)
+	}
+	if !isCompleteTraining(file, t, out.Class) { // it gets no value to which the worker's doubts could apply
+		removeWarnings(out, func(k sweeps.WarningKind) bool { return k == sweeps.WarnMeasurement || k == sweeps.WarnTiming })
+		return nil
 	}
 	warning, err := c.recordMeasurement(file, ref, m, ran, metrics)
 	out.AddHints(ref.Index, warning)
 	return err
 }
 
+// isCompleteTraining reports whether a trial's attempt of this class has trained to its end. The rule plateau ends a training that has converged.
+func isCompleteTraining(file *spec.Spec, t *sweeps.Trial, class sweeps.Class) bool {
+	_, stopsAtPlateau := file.EarlyTerminate.(search.Plateau)
+	return class == sweeps.ClassOK || (class == sweeps.ClassStopped && stopsAtPlateau && t.Pruning.Stop != "")
+}
+
+// MeasureLateSuccess adds the measured metrics to the results of an attempt that only counts as a success after [Curves.FinishAttempt].
+func (c *Curves) MeasureLateSuccess(ref sweeps.AttemptRef, out *sweeps.Outcome, ran time.Duration) (map[string]sweeps.Summary, error) {
+	metrics, err := c.metrics.Summaries(ref)
+	if err == nil {
+		err = c.measureAttempt(ref, out, ran, metrics)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return metrics, c.applyResultRule(ref.Sweep, ref, metrics)
+}
+
 // measureEndedTrial is recordMeasurement for a trial that ended before an edit named the metrics.
 func (c *Curves) measureEndedTrial(file *spec.Spec, t *sweeps.Trial) (sweeps.Hint, error) {
-	if t.IsReused() || !t.Outcome.OK() || len(file.MeasuredMetrics()) == 0 {
+	if t.IsReused() || !isCompleteTraining(file, t, t.Outcome.Class) || len(file.MeasuredMetrics()) == 0 {
 		return sweeps.Hint{}, nil
 	}
 	metrics, err := c.metrics.Summaries(t.LatestAttempt())
@@ -123,13 +153,13 @@ func (c *Curves) measureEndedTrial(file *spec.Spec, t *sweeps.Trial) (sweeps.Hin
 // unmeasuredWarning warns about the complete trials that have no value of a measured metric.
 func unmeasuredWarning(metric string, trials []int64) sweeps.Warning {
 	requirement := map[string]string{
-		sweeps.MeasuredDuration:  "that the sweep file names it when the trial runs",
-		sweeps.MeasuredMemory:    "a Linux worker, and a trial that runs for at least a tenth of a second",
+		sweeps.MeasuredDuration:  "a worker that times the trial",
+		sweeps.MeasuredMemory:    "a Linux worker, and a trial that runs for some tenths of a second",
 		sweeps.MeasuredGPUMemory: "a GPU in `resources`, and a driver that reports the trial's memory while it runs",
 	}
 	return sweeps.WarningForTrials(trials, sweeps.Warning{
 		Kind:    sweeps.WarnMeasurement,
 		Problem: fmt.Sprintf("its %s could not be measured", metric),
-		Fix:     fmt.Sprintf("measuring it requires %s; otherwise, make the script report %s", requirement[metric], metric),
+		Fix:     fmt.Sprintf("if the trial ran before the sweep file named it, use `swath rerun`; measuring also requires %s, or else the script must report it", requirement[metric]),
 	})
 }

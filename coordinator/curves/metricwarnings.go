@@ -46,7 +46,18 @@ func (c *Curves) MetricWarnings(sw *sweeps.Sweep, file *spec.Spec) sweeps.Warnin
 
 // missingMetricWarnings warns about each of some metrics that a complete trial lacks.
 func (v View) missingMetricWarnings(sw *sweeps.Sweep, data *results.Dataset, names []string) (list sweeps.Warnings, err error) {
+	measured, err := v.c.MeasuredMetrics(sw.ID, v.file)
+	if err != nil {
+		return nil, err
+	}
 	for _, name := range names {
+		if v.file.IsMeasured(name) {
+			mixed, err := v.c.mixedValuesWarnings(sw, name)
+			if err != nil {
+				return list, err
+			}
+			list = append(list, mixed...)
+		}
 		lacking, err := completeTrialsWithout(data, name)
 		if err != nil {
 			return list, err
@@ -54,7 +65,7 @@ func (v View) missingMetricWarnings(sw *sweeps.Sweep, data *results.Dataset, nam
 		if len(lacking) == 0 {
 			continue
 		}
-		if v.file.IsMeasured(name) {
+		if slices.Contains(measured, name) {
 			list = append(list, unmeasuredWarning(name, lacking))
 			continue
 		}

@@ -1,6 +1,7 @@
 package curves
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -15,7 +16,15 @@ const (
 	lineMark    = sweeps.EveryMetric + "line"     // the step is the place, and the value is the result
 	surplusMark = sweeps.EveryMetric + "surplus"  // the value is outputMarks.surplus
 	droppedMark = sweeps.EveryMetric + "dropped " // followed by the name of a metric
+
+	measuredMark = sweeps.EveryMetric + "measured " // followed by the name of a metric, and with its value
+	reportedMark = sweeps.EveryMetric + "reported " // followed by the name of a metric
 )
+
+// marksOfSweep returns an attempt that never runs. It has the marks about measured metrics of the whole sweep.
+func marksOfSweep(id sweeps.SweepID) sweeps.AttemptRef {
+	return sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: id}}
+}
 
 // outputMarks are the facts about an attempt's output that are stored when it ends, so that queries need not parse the output again.
 type outputMarks struct {
@@ -29,6 +38,15 @@ type outputMarks struct {
 	surplus   int          // how many more values of the objective than epochs the attempt has printed
 	// droppedMetrics names the metrics from which a conversion has removed points. The attempt's checkpoint still has these points.
 	droppedMetrics []string
+	// measuredValues has the values that swath has measured. reportedMetrics has the metrics that it no longer measures.
+	measuredValues  map[string]float64
+	reportedMetrics map[string]bool
+}
+
+// isMeasured reports whether an attempt's value of a metric is the one that swath has measured. A reread may have replaced it.
+func (m outputMarks) isMeasured(name string, metrics map[string]sweeps.Summary) bool {
+	value, wasMeasured := m.measuredValues[name]
+	return wasMeasured && metrics[name].Count == 1 && metrics[name].Last == value
 }
 
 func isMark(name string) bool { return strings.HasPrefix(name, sweeps.EveryMetric) }
@@ -43,10 +61,15 @@ func (c *Curves) readMarks(ref sweeps.AttemptRef) (m outputMarks, unlisted map[s
 	m = outputMarks{
 		isParsed: parsed.Count > 0, isThinned: parsed.Last == 1, selectedStep: parsed.LastStep,
 		hasResult: line.Count > 0, result: line.Last, place: line.LastStep, surplus: int(stored[surplusMark].Last),
+		measuredValues: map[string]float64{}, reportedMetrics: map[string]bool{},
 	}
 	for name := range stored {
 		if metric, isDropped := strings.CutPrefix(name, droppedMark); isDropped {
 			m.droppedMetrics = append(m.droppedMetrics, metric)
+		} else if metric, isMeasured := strings.CutPrefix(name, measuredMark); isMeasured {
+			m.measuredValues[metric] = stored[name].Last
+		} else if metric, isReported := strings.CutPrefix(name, reportedMark); isReported {
+			m.reportedMetrics[metric] = true
 		}
 	}
 	slices.Sort(m.droppedMetrics)
@@ -77,6 +100,28 @@ func (c *Curves) storeDroppedMarks(ref sweeps.AttemptRef, dropped []sweeps.Point
 		points = append(points, sweeps.Point{Metric: droppedMark + p.Metric, Step: p.Step, Value: p.Value})
 	}
 	return c.appendPoints(unlistedRef(ref), points)
+}
+
+// storeMeasuredMarks records, for an attempt and for its sweep, that these points are measured.
+func (c *Curves) storeMeasuredMarks(ref sweeps.AttemptRef, measured []sweeps.Point) error {
+	var points []sweeps.Point
+	for _, p := range measured {
+		points = append(points, sweeps.Point{Metric: measuredMark + p.Metric, Value: p.Value, Anew: true})
+	}
+	_, err := c.metrics.Append([]Batch{
+		{Ref: unlistedRef(ref), First: AfterRecorded, Points: points},
+		{Ref: unlistedRef(marksOfSweep(ref.Sweep)), First: AfterRecorded, Points: points},
+	})
+	return err
+}
+
+// storeReportedMarks records that a sweep's script reports metrics which swath could measure.
+func (c *Curves) storeReportedMarks(id sweeps.SweepID, names []string) (err error) {
+	for _, name := range names {
+		_, appendErr := c.metrics.Append([]Batch{{Ref: unlistedRef(marksOfSweep(id)), First: AfterRecorded, Points: []sweeps.Point{{Metric: reportedMark + name}}}})
+		err = errors.Join(err, appendErr)
+	}
+	return err
 }
 
 // droppedPoints returns the points of a metric that storeDroppedMarks has recorded.

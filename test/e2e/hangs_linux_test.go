@@ -149,6 +149,11 @@ func TestSilenceTimeoutKeepsOnlyAFullyTrainedTrial(t *testing.T) {
 			t.Errorf("the winner's model is %q (%v)", model, err)
 		}
 	})
+	t.Run("with a measured constraint", func(t *testing.T) {
+		t.Parallel()
+		s := newHangSweep(t, 7, "sleep 600", limit+"constraints: [duration_s <= 3600]\n")
+		s.start().Wait().Want(t, 0).WantStdout(t, "best trial: 1").WantStderr(t, warning)
+	})
 	t.Run("before it", func(t *testing.T) {
 		t.Parallel()
 		s := newHangSweep(t, 6, "sleep 600", limit)

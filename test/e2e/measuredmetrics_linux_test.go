@@ -4,12 +4,17 @@ package e2e_test
 
 import (
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
+	"swath/internal/fileio"
+	"swath/internal/testutil"
+	"swath/sweeps"
 	"swath/test/harness"
 )
 
@@ -121,6 +126,19 @@ func TestMeasuredTimeIncludesParents(t *testing.T) {
 	}
 }
 
+func TestPromotionsResumeAfterASoftTimeLimit(t *testing.T) {
+	t.Parallel()
+	// The first generation takes at least 1.6 s, so the limit passes before the second one begins.
+	const search = maximizeAccuracy + "method: pbt\nbudget: {parameter: epochs, population: 4}\nparameters: {epochs: {values: [2, 3]}, penalty: {min: 0.0, max: 0.1}}\n"
+	s := newTimedSweep(t, search+"time_limit: {soft: 1s}")
+	s.run("1")
+	s.write(search + "time_limit: {soft: 1h}")
+	s.run("1")
+	if scores, warnings := s.values("acc"); len(scores) != 8 || strings.Contains(warnings+s.swath("status", "s").Transcript(), "no longer stored") {
+		t.Errorf("want eight trials, of which the promoted ones had their checkpoints; got %v:\n%s", scores, warnings)
+	}
+}
+
 func TestAPrunedTrialDoesNotWinByBeingShort(t *testing.T) {
 	t.Parallel()
 	const grid = "method: grid\nearly_terminate: {type: median}\nparameters: {epochs: {value: 8}, penalty: {values: [0, 0.01, 0.02, 0.03, 0.04, 0.05, 0.5]}}\n"
@@ -164,6 +182,91 @@ func TestAReportedTimeIsNotMeasured(t *testing.T) {
 	s.run("2")
 	if seconds, warnings := s.values("duration_s"); seconds[0] != 70 || seconds[1] != 50 || strings.Contains(warnings, "warning") {
 		t.Errorf("the times are %v, want the printed ones, and no warning:\n%s", seconds, warnings)
+	}
+}
+
+func TestATrialThatOmitsAReportedTimeDoesNotWinSilently(t *testing.T) {
+	t.Parallel()
+	for values, warning := range map[string]string{
+		"[70, 50, 0]": "trial 2: it ended without a value of the objective duration_s",
+		"[0, 70, 50]": "trial 0: it reported no duration_s, unlike later trials",
+	} {
+		s := timedSweep{t, t.TempDir(), harness.WriteTempFile(t, "s.yaml", "name: s\nmethod: grid\nmetric: {name: duration_s}\n"+
+			"command: [sh, -c, '[ ${x} = 0 ] || echo duration_s=${x}']\nparameters: {x: {values: "+values+"}}")}
+		s.run("1")
+		s.swath("status", "s").WantStdout(t, warning)
+		if values == "[0, 70, 50]" {
+			harness.Start(t, "rerun", "s/0", "--fresh", "--yes", "--home", s.home).Wait().Want(t, 0)
+		}
+		s.swath("best", "s").WantStdout(t, "x: 50")
+	}
+}
+
+func TestAnEditThatCannotRereadKeepsAPrintedTime(t *testing.T) {
+	t.Parallel()
+	const file = "name: s\nmethod: grid\n" + maximizeAccuracy + "command: [echo, 'acc=${x} duration_s=${x}']\nparameters: {x: {min: 1, max: 2001, step: 1}}\n"
+	s := timedSweep{t, t.TempDir(), harness.WriteTempFile(t, "s.yaml", file)}
+	s.run("2")
+	edited := harness.WriteTempFile(t, "s.yaml", file+"constraints: [metrics.duration_s <= 60]")
+	if o := s.swath("edit", "s", edited, "--yes").Want(t, 0); !strings.Contains(o.Transcript(), "swath reread s") {
+		t.Errorf("the edit does not say how to get the values:\n%s", o.Transcript())
+	}
+	s.swath("reread", "s").Want(t, 0)
+	s.swath("best", "s").Want(t, 0).WantStdout(t, "x: 60")
+}
+
+func TestAConvergedTrialIsMeasured(t *testing.T) {
+	t.Parallel()
+	s := timedSweep{t, t.TempDir(), harness.WriteTempFile(t, "s.yaml", "name: s\nmethod: grid\n"+maximizeAccuracy+
+		"early_terminate: {type: plateau, patience: 2}\nconstraints: [duration_s <= 3600]\nparameters: {x: {values: [1, 9]}}\n"+
+		"command: [sh, -c, 'for e in $(seq 3000); do echo epoch=$e acc=0.${x}; [ ${x} = 9 ] || exit 0; sleep 0.2; done']")}
+	s.run("1")
+	s.swath("best", "s").Want(t, 0).WantStdout(t, "x: 9")
+	s.swath("results", "s", "--where", "x == 9", "--columns", "class", "--format", "csv").WantStdout(t, "stopped")
+}
+
+func TestAPeakSurvivesTheKillOfItsWorker(t *testing.T) {
+	t.Parallel()
+	// Three processes have 100 MB each until the worker has saved their sum. The kernel knows only the peak of one.
+	script := harness.WriteTempFile(t, "train.py", `import os, time
+def wait_for(name):
+    while not os.path.exists(os.path.join(os.path.dirname(__file__), name)):
+        time.sleep(0.05)
+for _ in range(3):
+    if os.fork() == 0:
+        memory = b"1" * (100 << 20)
+        wait_for("sampled")
+        os._exit(0)
+for _ in range(3):
+    os.wait()
+open(os.path.join(os.path.dirname(__file__), "freed"), "w").close()
+wait_for("killed")
+`)
+	s := timedSweep{t, t.TempDir(), harness.WriteTempFile(t, "s.yaml",
+		fmt.Sprintf("name: s\nmethod: grid\nmetric: {name: system.memory.max}\ncommand: [python3, %q]\nparameters: {x: {value: 1}}", script))}
+	marker := func(name string) string { return filepath.Join(filepath.Dir(script), name) }
+	create := func(name string) {
+		if err := os.WriteFile(marker(name), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	run := harness.Start(t, "run", s.file, "--home", s.home)
+	testutil.WaitUntil(t, "a sample of the peak", func() (isSaved bool) {
+		_ = filepath.WalkDir(s.home, func(path string, _ fs.DirEntry, _ error) error {
+			var m sweeps.Measurement
+			isSaved = isSaved || (filepath.Base(path) == "meter.json" && fileio.ReadJSON(path, &m) == nil && m.Memory > 0.28)
+			return nil
+		})
+		return isSaved
+	})
+	create("sampled")
+	testutil.WaitUntil(t, "the end of the peak", func() bool { _, err := os.Stat(marker("freed")); return err == nil })
+	run.Signal(syscall.SIGKILL)
+	run.Wait()
+	create("killed")
+	s.run("1")
+	if peaks, warnings := s.values("system.memory.max"); peaks[0] < 0.28 || !strings.Contains(warnings, "not sampled while its worker was down") {
+		t.Errorf("the peak is %g GiB, want that of all three processes, and a warning:\n%s", peaks[0], warnings)
 	}
 }
 
