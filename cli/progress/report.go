@@ -96,7 +96,7 @@ func (r *reporter) printResults(ctx context.Context, cl *home.Client, end *sweep
 	for _, w := range end.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnReplacedFiles }) {
 		r.a.PrintWarning("", w)
 	}
-	if step := end.nextStep(file); step != "" {
+	if step := end.nextStep(file, r.slotsFlag()); step != "" {
 		r.a.Note("%s", tabular.LabeledLine("next", step))
 	}
 	return nil
@@ -209,8 +209,16 @@ func (e *sweepOutcome) hasOnlyBaselineFailed(file *spec.Spec) bool {
 	return len(failed) > 0 && !slices.ContainsFunc(failed, func(r results.Row) bool { return !file.IsBaseline(r.Params) })
 }
 
-// nextStep returns the most useful thing to do next; empty if there is none.
-func (e *sweepOutcome) nextStep(file *spec.Spec) string {
+// slotsFlag repeats the user's --slots if the sweep measures time, because further trials are comparable only with the same value.
+func (r *reporter) slotsFlag() string {
+	if !r.a.Config.SlotsGiven || r.a.Config.Coordinator != "" || !r.f.Spec.IsMeasured(sweeps.MeasuredDuration) {
+		return ""
+	}
+	return fmt.Sprintf(" --slots %d", r.a.Config.Slots)
+}
+
+// nextStep returns the most useful thing to do next; empty if there is none. slotsFlag is for the commands that run trials.
+func (e *sweepOutcome) nextStep(file *spec.Spec, slotsFlag string) string {
 	name := shell.Quote(e.Name)
 	canRunTrials := file.Trainer != spec.ImportedTrainer
 	hasFailures := slices.ContainsFunc(e.rows, func(r results.Row) bool {
@@ -242,7 +250,7 @@ func (e *sweepOutcome) nextStep(file *spec.Spec) string {
 		return fmt.Sprintf("the baseline passes no %s; if the script needs a value, add it to `baseline` in the sweep file, or remove that key",
 			strings.Join(file.OmittedByBaseline(), " or "))
 	case canRunTrials && hasFailures && !checkComesFirst && !e.allFailuresReplaced(file):
-		return fmt.Sprintf("after fixing the cause, run `swath rerun %s --failed`", name)
+		return fmt.Sprintf("after fixing the cause, run `swath rerun %s --failed%s`", name, slotsFlag)
 	case len(e.rows) == 0:
 		return ""
 	case check != nil:
@@ -250,7 +258,7 @@ func (e *sweepOutcome) nextStep(file *spec.Spec) string {
 		if check.Baseline {
 			subject += " and the baseline"
 		}
-		return fmt.Sprintf("`swath extend %s --best %d --seeds %d` checks %s (%s)", name, check.Best, check.Seeds, subject, console.TrialCount(int64(check.Trials)))
+		return fmt.Sprintf("`swath extend %s --best %d --seeds %d%s` checks %s (%s)", name, check.Best, check.Seeds, slotsFlag, subject, console.TrialCount(int64(check.Trials)))
 	case file.ParetoObjectives() != nil && len(e.missingMetrics) == 0:
 		return fmt.Sprintf("list the whole front with `swath results %s --pareto`", name)
 	}

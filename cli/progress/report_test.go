@@ -64,13 +64,13 @@ func TestNextStep(t *testing.T) {
 		want  string
 	}{
 		{sweeps.SweepFinished, []results.Row{good}, "explore the results with `swath ui s`"},
-		{sweeps.SweepFinished, []results.Row{good, bad}, "after fixing the cause, run `swath rerun s --failed`"},
+		{sweeps.SweepFinished, []results.Row{good, bad}, "after fixing the cause, run `swath rerun s --failed --slots 1`"},
 		{sweeps.SweepPaused, []results.Row{bad}, "continue with `swath resume s`"},
 		{sweeps.SweepCancelled, nil, ""},
 	} {
 		e := sweepOutcome{Progress: &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{Name: "s", State: c.state}}}, rows: c.rows}
 		e.summary = analysis.Conclude(testFile(t, "").Spec, c.rows)
-		if got := e.nextStep(testFile(t, "").Spec); got != c.want {
+		if got := e.nextStep(testFile(t, "").Spec, " --slots 1"); got != c.want {
 			t.Errorf("the next step is %q, want %q", got, c.want)
 		}
 	}
@@ -124,7 +124,7 @@ func TestAWinnerWithOneSeedNeedsMore(t *testing.T) {
 		e := sweepOutcome{Progress: &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{Name: "s", State: sweeps.SweepFinished, Next: 3}}}}
 		e.rows = []results.Row{row(0, 1, single), row(1, 2, 4), row(2, 2, 5)}
 		e.summary = analysis.Conclude(file, e.rows)
-		if got := e.nextStep(file); !strings.Contains(got, want) {
+		if got := e.nextStep(file, ""); !strings.Contains(got, want) {
 			t.Errorf("the next step is %q, want %q", got, want)
 		}
 	}
@@ -139,7 +139,7 @@ func TestAFailedBaselineMayNeedAValue(t *testing.T) {
 		e := sweepOutcome{Progress: &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{Name: "s", State: sweeps.SweepFinished, Next: 2}}}}
 		e.rows = []results.Row{{State: sweeps.TrialFailed, Params: sweeps.Params{}}, {Index: 1, State: other, Params: sweeps.Params{"x": int64(1)}}}
 		e.summary = analysis.Conclude(file, e.rows)
-		if got := e.nextStep(file); !strings.Contains(got, want) {
+		if got := e.nextStep(file, ""); !strings.Contains(got, want) {
 			t.Errorf("the next step is %q, want %q", got, want)
 		}
 	}

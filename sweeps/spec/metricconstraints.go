@@ -100,12 +100,13 @@ func parseMetricComparisons(n ast.Node, metrics map[ast.Node]string) (list sweep
 	return sweeps.MetricConstraints{constraint}, err == nil && known && constraint.Metric != "" && !math.IsNaN(constraint.Bound) && !math.IsInf(constraint.Bound, 0)
 }
 
+const measuredUnitsHint = "give a positive number without a unit: seconds for a time, and GiB for memory"
+
 // addMetricConstraints adds limits to the spec, unless no result could keep them all.
 func (d *decoder) addMetricConstraints(s *Spec, at position, list sweeps.MetricConstraints) {
 	for _, l := range list {
-		if sweeps.IsMeasurable(l.Metric) && !l.Least && l.Bound <= 0 {
-			d.errorAt(at, "no result can satisfy %s; hint: give a positive number of seconds, or of GiB for memory", l)
-			return
+		if sweeps.IsMeasurable(l.Metric) && !l.Least && l.Bound <= 0 { // a stored sweep may have it, and must stay readable
+			d.submitErrors = append(d.submitErrors, newFileError(d.file, at, "no result can satisfy %s; hint: %s", l, measuredUnitsHint))
 		}
 		for _, other := range s.MetricConstraints {
 			if other.Metric == l.Metric && other.Least != l.Least && other.RelativeExcess(l.Bound) > 0 {
@@ -133,6 +134,12 @@ func (d *decoder) decodeMetricConstraints(s *Spec, n *yaml.Node) {
 			rest := text[at+1:]
 			rest, isInclusive := strings.CutPrefix(rest, "=")
 			bound, err := strconv.ParseFloat(strings.TrimSpace(rest), 64)
+			if name, hasPrefix := strings.CutPrefix(metric, metricsGroup+"."); hasPrefix && sweeps.IsMeasurable(name) {
+				d.warnf(item, "under metric_constraints, %s is a name that the script must report; hint: for swath's measurement, write %s", metric, name)
+			}
+			if err != nil && sweeps.IsMeasurable(metric) {
+				d.errorf(item, "%q does not compare %s with a number; hint: %s", shorten(text), metric, measuredUnitsHint)
+			}
 			if err == nil && metric != "" && !math.IsNaN(bound) && !math.IsInf(bound, 0) {
 				d.addMetricConstraints(s, positionOf(item), sweeps.MetricConstraints{{Metric: metric, Least: text[at] == '>', Strict: !isInclusive, Bound: bound}})
 				d.downgradeToWarnings(mistakes, "the constraint has no effect: ")

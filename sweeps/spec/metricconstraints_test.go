@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -44,6 +45,19 @@ func TestMetricConstraints(t *testing.T) {
 			if !found {
 				t.Errorf("%s: no rule reads %s", c.more, l.Metric)
 			}
+		}
+	}
+}
+
+func TestMistakesInConstraintsOnMeasuredMetrics(t *testing.T) {
+	for more, want := range map[string]string{
+		"metric_constraints: [duration_s <= 1h]":        "hint: give a positive number without a unit",
+		"metric_constraints: [metrics.duration_s <= 1]": "hint: for swath's measurement, write duration_s",
+		"constraints: [duration_s <= 0]":                "no result can satisfy duration_s <= 0",
+	} {
+		s, err := Parse([]byte(limited+more), "a.yaml") // a stored sweep may have them
+		if err != nil || len(s.Warnings)+len(s.SubmitErrors) != 1 || !strings.Contains(fmt.Sprint(s.Warnings, s.SubmitErrors), want) {
+			t.Errorf("%s gives %v and %v, want %q", more, s, err, want)
 		}
 	}
 }

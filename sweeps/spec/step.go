@@ -70,6 +70,9 @@ func (d *decoder) decodeSteppedRange(p *param, dist Distribution, minimum, maxim
 		p.values = append(p.values, c)
 	}
 	p.dist, p.distinct, p.kind = Categorical, p.values, commonKind(p.values)
+	if p.hasLogStep && len(p.values) == 1 {
+		d.warnf(step.value, "parameter %q has only the value %s, because its step multiplies under log_uniform_values; hint: lower the step, or remove distribution", name, lo.text)
+	}
 	if !p.hasLogStep { // "step 2" would read as a difference, so these values are listed
 		p.boundsInFile = lo.displayText() + " to " + hi.displayText() + ", step " + stepSize.displayText()
 	}

@@ -3,6 +3,7 @@ package spec
 import (
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"swath/sweeps"
@@ -60,5 +61,15 @@ func TestLogStepEqualsItsList(t *testing.T) {
 		if !reflect.DeepEqual(got, want) {
 			t.Errorf("%s gives\n%+v, want\n%+v", bounds, got, want)
 		}
+	}
+}
+
+func TestLogStepWithOneValueWarns(t *testing.T) {
+	s, err := Parse([]byte("method: grid\nprogram: t.py\nparameters: {x: {min: 32, max: 256, step: 32, distribution: log_uniform_values}}"), "s.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(s.Warnings) != 1 || !strings.Contains(s.Warnings[0].Message, "has only the value 32") {
+		t.Errorf("the warnings are %v", s.Warnings)
 	}
 }

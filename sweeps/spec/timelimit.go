@@ -101,8 +101,17 @@ func (s *Spec) RaisesTimeLimitOf(before *Spec) bool {
 
 // DescribeTimeLimitRaise says how to continue a sweep that is [Spec.OutOfTime].
 func (s *Spec) DescribeTimeLimitRaise(sw *sweeps.Sweep) string {
-	if s.SoftTimeLimit > 0 {
-		return fmt.Sprintf("raise `time_limit.soft` above the %s that it has used", sw.RunTime.Round(time.Second))
+	switch used := UsedTime(sw); {
+	case s.SoftTimeLimit == 0:
+		return "raise `time_limit` or --time-limit"
+	case s.TimeLimit > 0 && s.TimeLimit <= used:
+		return fmt.Sprintf("raise `soft` and `hard` under `time_limit` above the %s that it has used", used)
+	default:
+		return fmt.Sprintf("raise `time_limit.soft` above the %s that it has used", used)
 	}
-	return "raise `time_limit` or --time-limit"
+}
+
+// UsedTime returns a sweep's run time for messages. It is rounded up, so that every higher limit lets the sweep continue.
+func UsedTime(sw *sweeps.Sweep) time.Duration {
+	return (sw.RunTime + time.Second - 1).Truncate(time.Second)
 }

@@ -101,6 +101,18 @@ func TestRaisesTimeLimitOf(t *testing.T) {
 	}
 }
 
+func TestDescribeTimeLimitRaise(t *testing.T) {
+	s := parseTimeLimit(t, []byte(limitedGrid+"{soft: 1s, hard: 5s}"))
+	for used, want := range map[time.Duration]string{
+		1200 * time.Millisecond: "raise `time_limit.soft` above the 2s that it has used",
+		5 * time.Second:         "raise `soft` and `hard` under `time_limit` above the 5s that it has used",
+	} {
+		if got := s.DescribeTimeLimitRaise(&sweeps.Sweep{RunTime: used}); got != want {
+			t.Errorf("after %s, the hint is %q, want %q", used, got, want)
+		}
+	}
+}
+
 func TestWorkerWithoutTasksGetsNoSoftLimit(t *testing.T) {
 	sw := &sweeps.Sweep{Source: []byte(limitedGrid + "{soft: 1h}\n"), Features: []sweeps.Feature{sweeps.FeatureSoftTimeLimit}}
 	if got := ForWorkerWithoutTasks(sw).Source; parseTimeLimit(t, got).FirstTimeLimit() != 0 {

@@ -78,6 +78,7 @@ func TestSoftTimeLimit(t *testing.T) {
 		do("pause", "remote")
 		do("resume", "remote")
 		do("status", "remote").WantStdout(t, "running: "+why)
+		do("explain", "remote/2").WantStdout(t, "starts no new trials, because "+why)
 		g.ReplaceInFile("soft: 1ms", "soft: 1h") // before the sweep has ended
 		do("edit", "remote", g.File, "--yes")
 		g.ReleaseTrials()
@@ -94,7 +95,7 @@ func TestSoftTimeLimit(t *testing.T) {
 			_, err := s.request(nil, path, body, nil)
 			return err
 		}
-		misspelled := strings.Replace(string(source), "soft:", "sotf:", 1)
+		misspelled := strings.Replace(string(source), "soft:", "hard: 1h, sotf:", 1)
 		if err := post("", map[string]any{"source": misspelled, "work_dir": g.Dir}); err == nil || !strings.Contains(err.Error(), "sotf") {
 			t.Errorf("a misspelled key gives %v", err)
 		}
