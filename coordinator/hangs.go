@@ -65,6 +65,7 @@ func (s *Session) finishAttempt(ref sweeps.AttemptRef, out *sweeps.Outcome, ran 
 	if err != nil || sw.Recovery.Since.IsZero() { // an attempt must end even if its sweep is removed or unreadable
 		return s.c.curves.FinishAttempt(ref, out, ran, s.readsFinalValues)
 	}
+	reported := *out
 	out.Class = sweeps.ClassStopped // so that its values are counted like those of the finished trials
 	metrics, err := s.c.curves.FinishAttempt(ref, out, ran, s.readsFinalValues)
 	out.Class = sweeps.ClassTimeout
@@ -79,7 +80,16 @@ func (s *Session) finishAttempt(ref sweeps.AttemptRef, out *sweeps.Outcome, ran 
 		return metrics, err
 	}
 	out.Class, out.Message = sweeps.ClassOK, ""
+	if len(measured) > 0 { // only a success gets them, and the silence was no training
+		*out = reported
+		out.Class, out.Message = sweeps.ClassOK, ""
+		if out.Measurement != nil {
+			out.Measurement = new(*out.Measurement)
+			out.Measurement.Seconds = max(0, out.Measurement.Seconds-file.SilenceTimeout.Seconds())
+		}
+		metrics, err = s.c.curves.FinishAttempt(ref, out, max(0, ran-file.SilenceTimeout), s.readsFinalValues)
+	}
 	out.AddHints(ref.Index, sweeps.Hintf(sweeps.WarnNoExit, "silence_timeout stopped it, but it is ranked, because it has as many values as the "+
 		"complete trials; a last step, such as saving its model, may be missing; hint: the end of its log shows where it hung"))
-	return s.c.curves.MeasureLateSuccess(ref, out, max(0, ran-file.SilenceTimeout))
+	return metrics, err
 }

@@ -26,7 +26,7 @@ type attemptMeter struct {
 	measured    sweeps.Measurement // without the time
 }
 
-// meterFile, in an attempt's directory, has the peaks so far, for an agent that takes the attempt over.
+// meterFile, in an attempt's directory, has what was measured so far, for an agent that takes the attempt over.
 const meterFile = "meter.json"
 
 // measures reports whether the attempt's sweep has a measured metric.
@@ -47,9 +47,9 @@ func (at *attempt) saveMeter() {
 	_ = fileio.ReplaceJSON(filepath.Join(at.dir, meterFile), at.measuredSoFar()) // an agent that needs the file also warns about missed samples
 }
 
-// restoreMeter continues from the peaks that an earlier agent has seen. hasRunAlone says that the script may have run without an agent.
+// restoreMeter continues from what an earlier agent has measured. hasRunAlone says that the script may have run without an agent.
 func (at *attempt) restoreMeter(hasRunAlone bool) {
-	if at.samplesMemory() {
+	if at.uploads.Measure != nil {
 		err := fileio.ReadJSON(filepath.Join(at.dir, meterFile), &at.meter.measured)
 		at.meter.measured = at.meter.measured.Plus(sweeps.Measurement{MissedSamples: hasRunAlone || err != nil})
 	}
@@ -62,8 +62,10 @@ func (at *attempt) beginMeasuring(proc process) {
 	defer m.mu.Unlock()
 	m.measured = m.measured.Plus(sweeps.Measurement{SharedWorker: scripts.running.Add(1) > 1})
 	m.startNumber = scripts.started.Add(1)
+	if at.uploads.Measure != nil {
+		at.saveMeter()
+	}
 	if at.samplesMemory() {
-		at.saveMeter() // a pooled directory may have the file of another attempt
 		at.agent.pool.Go(func() { at.watchPeakMemory(proc) })
 	}
 }

@@ -9,7 +9,6 @@ import (
 
 	"swath/sweeps"
 	"swath/sweeps/search"
-	"swath/sweeps/spec"
 )
 
 // The time and the memory that a sweep file names become series of one value, so they work wherever a reported metric does. Only a complete
@@ -17,8 +16,12 @@ import (
 
 // recordMeasurement adds the measured metrics that are missing to the series and the summaries of a complete training.
 // The worker's measurement may be nil or incomplete. The missing values are then estimated, and the result is a warning about that.
-func (c *Curves) recordMeasurement(file *spec.Spec, ref sweeps.AttemptRef, m *sweeps.Measurement, ran time.Duration, metrics map[string]sweeps.Summary) (warning sweeps.Hint, err error) {
-	missing, err := c.selectMetricsToMeasure(file, ref, metrics)
+func (c *Curves) recordMeasurement(names []string, ref sweeps.AttemptRef, m *sweeps.Measurement, ran time.Duration, metrics map[string]sweeps.Summary) (warning sweeps.Hint, err error) {
+	reported, err := c.reportedMetrics(ref, names)
+	if err == nil {
+		err = c.storeReportedMarks(ref.Sweep, reported)
+	}
+	missing := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(reported, name) || hasValue(metrics[name]) })
 	if err != nil || len(missing) == 0 {
 		return warning, err
 	}
@@ -111,43 +114,34 @@ func (c *Curves) measureAttempt(ref sweeps.AttemptRef, out *sweeps.Outcome, ran 
 	if err != nil {
 		return ignoreNotFound(err)
 	}
-	if !isCompleteTraining(file, t, out.Class) { // it gets no value to which the worker's doubts could apply
+	if !isCompleteTraining(t, out.Class) { // it gets no value to which the worker's doubts could apply
 		removeWarnings(out, func(k sweeps.WarningKind) bool { return k == sweeps.WarnMeasurement || k == sweeps.WarnTiming })
 		return nil
 	}
-	warning, err := c.recordMeasurement(file, ref, m, ran, metrics)
+	names, err := c.MeasuredMetrics(ref.Sweep, file)
+	if err != nil {
+		return err
+	}
+	warning, err := c.recordMeasurement(names, ref, m, ran, metrics)
 	out.AddHints(ref.Index, warning)
 	return err
 }
 
 // isCompleteTraining reports whether a trial's attempt of this class has trained to its end. The rule plateau ends a training that has converged.
-func isCompleteTraining(file *spec.Spec, t *sweeps.Trial, class sweeps.Class) bool {
-	_, stopsAtPlateau := file.EarlyTerminate.(search.Plateau)
-	return class == sweeps.ClassOK || (class == sweeps.ClassStopped && stopsAtPlateau && t.Pruning.Stop != "")
-}
-
-// MeasureLateSuccess adds the measured metrics to the results of an attempt that only counts as a success after [Curves.FinishAttempt].
-func (c *Curves) MeasureLateSuccess(ref sweeps.AttemptRef, out *sweeps.Outcome, ran time.Duration) (map[string]sweeps.Summary, error) {
-	metrics, err := c.metrics.Summaries(ref)
-	if err == nil {
-		err = c.measureAttempt(ref, out, ran, metrics)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return metrics, c.applyResultRule(ref.Sweep, ref, metrics)
+func isCompleteTraining(t *sweeps.Trial, class sweeps.Class) bool {
+	return class == sweeps.ClassOK || (class == sweeps.ClassStopped && strings.HasPrefix(t.Pruning.Stop, search.PlateauReason))
 }
 
 // measureEndedTrial is recordMeasurement for a trial that ended before an edit named the metrics.
-func (c *Curves) measureEndedTrial(file *spec.Spec, t *sweeps.Trial) (sweeps.Hint, error) {
-	if t.IsReused() || !isCompleteTraining(file, t, t.Outcome.Class) || len(file.MeasuredMetrics()) == 0 {
+func (c *Curves) measureEndedTrial(names []string, t *sweeps.Trial) (sweeps.Hint, error) {
+	if t.IsReused() || !isCompleteTraining(t, t.Outcome.Class) || len(names) == 0 {
 		return sweeps.Hint{}, nil
 	}
 	metrics, err := c.metrics.Summaries(t.LatestAttempt())
 	if err != nil {
 		return sweeps.Hint{}, err
 	}
-	return c.recordMeasurement(file, t.LatestAttempt(), nil, t.Duration(t.Ended), metrics)
+	return c.recordMeasurement(names, t.LatestAttempt(), nil, t.Duration(t.Ended), metrics)
 }
 
 // unmeasuredWarning warns about the complete trials that have no value of a measured metric.

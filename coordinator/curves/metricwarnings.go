@@ -51,7 +51,7 @@ func (v View) missingMetricWarnings(sw *sweeps.Sweep, data *results.Dataset, nam
 		return nil, err
 	}
 	for _, name := range names {
-		if v.file.IsMeasured(name) {
+		if v.file.IsMeasured(name) && !slices.Contains(measured, name) {
 			mixed, err := v.c.mixedValuesWarnings(sw, name)
 			if err != nil {
 				return list, err

@@ -38,7 +38,7 @@ type outputMarks struct {
 	surplus   int          // how many more values of the objective than epochs the attempt has printed
 	// droppedMetrics names the metrics from which a conversion has removed points. The attempt's checkpoint still has these points.
 	droppedMetrics []string
-	// measuredValues has the values that swath has measured. reportedMetrics has the metrics that it no longer measures.
+	// measuredValues has the values that swath has measured. reportedMetrics has those that the script has reported instead.
 	measuredValues  map[string]float64
 	reportedMetrics map[string]bool
 }

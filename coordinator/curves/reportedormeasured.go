@@ -1,51 +1,58 @@
 package curves
 
 import (
+	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
 
-// A script that reports a name such as duration_s in one trial means its own value in all trials, even in one that omits it. So swath stops
-// measuring a metric once a trial has reported it, and warns about the values that it has measured until then.
+// A script that reports a name such as duration_s in one trial means its own value in all trials, even in one that omits it. So swath does not
+// measure a metric while a finished trial has a reported value of it, and warns about the values that it has measured before.
 
-// MeasuredMetrics returns those of [spec.Spec.MeasuredMetrics] that no trial of the sweep has reported.
+// maxTrialsSearchedForReports bounds the cost for an ordinary sweep. If a later trial reports the name, a mark lifts the limit.
+const maxTrialsSearchedForReports = 100
+
+// MeasuredMetrics returns those of [spec.Spec.MeasuredMetrics] that no finished trial of the sweep has reported.
 func (c *Curves) MeasuredMetrics(id sweeps.SweepID, file *spec.Spec) ([]string, error) {
 	names := file.MeasuredMetrics()
 	if len(names) == 0 {
 		return nil, nil
 	}
-	marks, _, err := c.readMarks(marksOfSweep(id))
-	return slices.DeleteFunc(names, func(name string) bool { return marks.reportedMetrics[name] }), err
+	all, _, err := c.readMarks(marksOfSweep(id))
+	searched := 0
+	scanErr := c.store.Trials(id, 0, func(t *sweeps.Trial) bool {
+		if t.State == sweeps.TrialFinished && err == nil {
+			var reported []string
+			reported, err = c.reportedMetrics(t.LatestAttempt(), names)
+			names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(reported, name) })
+			searched++
+		}
+		expectsReport := slices.ContainsFunc(names, func(name string) bool { return all.reportedMetrics[name] })
+		return len(names) > 0 && (searched < maxTrialsSearchedForReports || expectsReport)
+	})
+	return names, errors.Join(err, scanErr)
 }
 
-// selectMetricsToMeasure returns the measured metrics that an ended attempt lacks, and records which ones it has reported.
-func (c *Curves) selectMetricsToMeasure(file *spec.Spec, ref sweeps.AttemptRef, metrics map[string]sweeps.Summary) (missing []string, err error) {
-	names, err := c.MeasuredMetrics(ref.Sweep, file)
-	if err != nil || len(names) == 0 {
-		return nil, err
-	}
-	marks, unlisted, err := c.readMarks(ref) // an edit may name a metric that the trial has printed
-	if err != nil {
-		return nil, err
-	}
-	var reported []string
-	for _, name := range names {
-		if metrics[name].Count+unlisted[name].Count == 0 {
-			missing = append(missing, name)
-		} else if !marks.isMeasured(name, metrics) {
-			reported = append(reported, name)
-		}
-	}
-	return missing, c.storeReportedMarks(ref.Sweep, reported)
+// reportedMetrics returns those of some metrics that the script has reported in an attempt, even if the sweep file did not name them then.
+func (c *Curves) reportedMetrics(ref sweeps.AttemptRef, names []string) ([]string, error) {
+	series, err := c.metrics.Summaries(ref)
+	marks, unlisted, marksErr := c.readMarks(ref)
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		return unlisted[name].Count == 0 && (!hasValue(series[name]) || marks.isMeasured(name, series))
+	}), errors.Join(err, marksErr)
 }
+
+// hasValue ignores the single NaN that a reread records if a pattern finds nothing.
+func hasValue(s sweeps.Summary) bool { return s.Count > 1 || (s.Count == 1 && !math.IsNaN(s.Last)) }
 
 // mixedValuesWarnings warns about the trials whose value of a metric was measured, although the script reports it in others.
 func (c *Curves) mixedValuesWarnings(sw *sweeps.Sweep, name string) (sweeps.Warnings, error) {
 	all, _, err := c.readMarks(marksOfSweep(sw.ID))
-	if _, wasMeasured := all.measuredValues[name]; !wasMeasured || !all.reportedMetrics[name] {
+	if _, wasMeasured := all.measuredValues[name]; !wasMeasured && sw.ReusedTrials == 0 {
 		return nil, err
 	}
 	var trials []int64
@@ -61,7 +68,7 @@ func (c *Curves) mixedValuesWarnings(sw *sweeps.Sweep, name string) (sweeps.Warn
 	}
 	return sweeps.Warnings{sweeps.WarningForTrials(trials, sweeps.Warning{
 		Kind:    sweeps.WarnMeasurement,
-		Problem: fmt.Sprintf("it reported no %s, unlike later trials, so its value is swath's measurement, and may not be comparable with theirs", name),
+		Problem: fmt.Sprintf("it reported no %s, unlike other trials, so its value is swath's measurement, and may not be comparable with theirs", name),
 		Fix:     "run it again with `swath rerun`, or exclude it with `swath discard`",
 	})}, err
 }

@@ -94,11 +94,15 @@ func (c *Curves) RecomputeResults(ctx context.Context, id sweeps.SweepID, file *
 	if err != nil {
 		return err
 	}
+	measured, err := c.MeasuredMetrics(id, file)
+	if err != nil {
+		return err
+	}
 	const batch = 200
 	change := dispatch.Remeasure{Rules: sw.Reread}
 	var trialErr error
 	err = c.Trials(sw, func(t *sweeps.Trial) bool {
-		if !t.State.Terminal() || t.IsDiscarded() || len(t.Metrics)+len(file.MeasuredMetrics()) == 0 {
+		if !t.State.Terminal() || t.IsDiscarded() || len(t.Metrics)+len(measured) == 0 {
 			return true
 		}
 		if isFirstObjective && !t.IsReused() && file.ReadsFinalValues() && t.Index < maxTrialsRereadByEdit {
@@ -116,7 +120,7 @@ func (c *Curves) RecomputeResults(ctx context.Context, id sweeps.SweepID, file *
 			}
 		}
 		var warning sweeps.Hint
-		if warning, trialErr = c.measureEndedTrial(file, t); trialErr != nil {
+		if warning, trialErr = c.measureEndedTrial(measured, t); trialErr != nil {
 			return false
 		}
 		change.RemainingWarnings = append(change.RemainingWarnings, warning.Warnings(t.Index)...)

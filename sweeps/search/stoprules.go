@@ -147,6 +147,9 @@ func (r Threshold) judge(p *Pruner, t *trialCurve) Verdict {
 	return stopVerdict("threshold: at %s, %.6g is worse than the threshold of %.6g", p.describePosition(t, p.position(t.latest)), cost(t.latest.value), cost(r.Limit))
 }
 
+// PlateauReason begins the reason of each trial that [Plateau] has stopped.
+const PlateauReason = "plateau: "
+
 // Plateau stops a trial that no longer improves.
 type Plateau struct {
 	Patience int     // values without improvement
@@ -161,5 +164,5 @@ func (r Plateau) judge(_ *Pruner, t *trialCurve) Verdict {
 	if since < r.Patience {
 		return Verdict{}
 	}
-	return stopVerdict("plateau: no improvement on %.6g for %d iterations", cost(t.lastImprovement.value), since)
+	return stopVerdict(PlateauReason+"no improvement on %.6g for %d iterations", cost(t.lastImprovement.value), since)
 }

@@ -147,7 +147,7 @@ func TestAPrunedTrialDoesNotWinByBeingShort(t *testing.T) {
 	if seconds, _ := s.values("duration_s"); seconds[0] < 1.6 || seconds[6] != 0 {
 		t.Errorf("the times are %v, want one for the first trial, and none for the last, which is pruned", seconds)
 	}
-	s.write(maximizeAccuracy + grid + "constraints: [duration_s <= 1.5]")
+	s.write(maximizeAccuracy + strings.Replace(grid, "median", "plateau", 1) + "constraints: [duration_s <= 1.5]")
 	s.swath("edit", "s", s.file, "--yes").Want(t, 0)
 	s.swath("best", "s").Want(t, 2).WantStderr(t, "has no winner")
 
@@ -189,7 +189,7 @@ func TestATrialThatOmitsAReportedTimeDoesNotWinSilently(t *testing.T) {
 	t.Parallel()
 	for values, warning := range map[string]string{
 		"[70, 50, 0]": "trial 2: it ended without a value of the objective duration_s",
-		"[0, 70, 50]": "trial 0: it reported no duration_s, unlike later trials",
+		"[0, 70, 50]": "trial 0: it reported no duration_s, unlike other trials",
 	} {
 		s := timedSweep{t, t.TempDir(), harness.WriteTempFile(t, "s.yaml", "name: s\nmethod: grid\nmetric: {name: duration_s}\n"+
 			"command: [sh, -c, '[ ${x} = 0 ] || echo duration_s=${x}']\nparameters: {x: {values: "+values+"}}")}
@@ -200,6 +200,18 @@ func TestATrialThatOmitsAReportedTimeDoesNotWinSilently(t *testing.T) {
 		}
 		s.swath("best", "s").WantStdout(t, "x: 50")
 	}
+}
+
+func TestAReusedTrialShowsThatTheScriptReportsItsTime(t *testing.T) {
+	t.Parallel()
+	const file = "method: grid\nmetric: {name: duration_s}\nreuse: true\ncommand: [sh, -c, '[ $0 = 0 ] || echo duration_s=$0', '${x}']\n"
+	s := timedSweep{t, t.TempDir(), harness.WriteTempFile(t, "s.yaml", file+"name: a\nparameters: {x: {values: [70, 50]}}")}
+	s.run("1")
+	if err := os.WriteFile(s.file, []byte(file+"name: s\nparameters: {x: {values: [70, 50, 0]}}"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	harness.Start(t, "run", s.file, "--slots", "1", "--home", s.home).Wait().Want(t, 0).WantStderr(t, "2 trials reused")
+	s.swath("best", "s").WantStdout(t, "x: 50")
 }
 
 func TestAnEditThatCannotRereadKeepsAPrintedTime(t *testing.T) {
