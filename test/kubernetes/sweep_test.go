@@ -70,7 +70,7 @@ func TestSweep(t *testing.T) {
 	s.step("log in and submit")
 	stop := s.background(s.guide("kubectl port-forward"))
 	login := s.await(s.guide("kubectl exec"), `swath login \S+`)
-	s.await(login, "is a user")
+	s.await(login, "is a researcher")
 	stop()
 	service := s.run("kubectl get service swath -o jsonpath={.spec.clusterIP}")
 	s.await("swath login "+service+":7420", "is logged in") // unlike the forwarded port, this address survives restarts
