@@ -250,7 +250,7 @@ func (e *sweepOutcome) nextStep(file *spec.Spec, slotsFlag string) string {
 		return fmt.Sprintf("the baseline passes no %s; if the script needs a value, add it to `baseline` in the sweep file, or remove that key",
 			strings.Join(file.OmittedByBaseline(), " or "))
 	case canRunTrials && hasFailures && !checkComesFirst && !e.allFailuresReplaced(file):
-		return fmt.Sprintf("after fixing the cause, run `swath rerun %s --failed%s`", name, slotsFlag)
+		return fmt.Sprintf("after fixing the cause, run `swath rerun %s%s --failed`", name, slotsFlag)
 	case len(e.rows) == 0:
 		return ""
 	case check != nil:

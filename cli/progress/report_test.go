@@ -64,7 +64,7 @@ func TestNextStep(t *testing.T) {
 		want  string
 	}{
 		{sweeps.SweepFinished, []results.Row{good}, "explore the results with `swath ui s`"},
-		{sweeps.SweepFinished, []results.Row{good, bad}, "after fixing the cause, run `swath rerun s --failed --slots 1`"},
+		{sweeps.SweepFinished, []results.Row{good, bad}, "after fixing the cause, run `swath rerun s --slots 1 --failed`"},
 		{sweeps.SweepPaused, []results.Row{bad}, "continue with `swath resume s`"},
 		{sweeps.SweepCancelled, nil, ""},
 	} {

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"swath/internal/shell"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -69,6 +70,6 @@ func (c *Curves) mixedValuesWarnings(sw *sweeps.Sweep, name string) (sweeps.Warn
 	return sweeps.Warnings{sweeps.WarningForTrials(trials, sweeps.Warning{
 		Kind:    sweeps.WarnMeasurement,
 		Problem: fmt.Sprintf("it reported no %s, unlike other trials, so its value is swath's measurement, and may not be comparable with theirs", name),
-		Fix:     "run it again with `swath rerun`, or exclude it with `swath discard`",
+		Fix:     fmt.Sprintf("to drop that value, run `swath rerun %s --fresh`", shell.Quote(fmt.Sprintf("%s/%d", sw.Name, trials[0]))),
 	})}, err
 }

@@ -124,6 +124,11 @@ var hintScenarios = map[string]string{
 		sed 's/name: loss/name: accuracy/' sweep.yaml > other.yaml
 		! swath run other.yaml
 		! swath best s`,
+	"measured and reported times": `
+		echo '[ $SWATH_INDEX = 0 ] || echo duration_s=50' > train.sh
+		sed 's/name: loss/name: duration_s/' sweep.yaml > other.yaml
+		swath run other.yaml --slots 1
+		! swath best s`,
 	"ambiguous objective": `
 		echo 'x=$SWATH_INDEX; echo "first_loss=0.$((1 + x)) second_loss=0.$((9 - x))"' > train.sh
 		! swath run sweep.yaml
