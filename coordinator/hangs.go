@@ -80,14 +80,13 @@ func (s *Session) finishAttempt(ref sweeps.AttemptRef, out *sweeps.Outcome, ran 
 		return metrics, err
 	}
 	out.Class, out.Message = sweeps.ClassOK, ""
-	if len(measured) > 0 { // only a success gets them, and the silence was no training
+	if len(measured) > 0 { // only a success gets them
 		*out = reported
 		out.Class, out.Message = sweeps.ClassOK, ""
-		if out.Measurement != nil {
-			out.Measurement = new(*out.Measurement)
-			out.Measurement.Seconds = max(0, out.Measurement.Seconds-file.SilenceTimeout.Seconds())
-		}
-		metrics, err = s.c.curves.FinishAttempt(ref, out, max(0, ran-file.SilenceTimeout), s.readsFinalValues)
+		metrics, err = s.c.curves.FinishAttempt(ref, out, ran, s.readsFinalValues)
+	}
+	if !out.OK() { // an extended trial has failed if it has no new result
+		return metrics, err
 	}
 	out.AddHints(ref.Index, sweeps.Hintf(sweeps.WarnNoExit, "silence_timeout stopped it, but it is ranked, because it has as many values as the "+
 		"complete trials; a last step, such as saving its model, may be missing; hint: the end of its log shows where it hung"))

@@ -24,6 +24,8 @@ type attemptMeter struct {
 	mu          sync.Mutex
 	startNumber int64              // the count of started scripts at its own start; 0 unless it runs
 	measured    sweeps.Measurement // without the time
+
+	silentSince atomic.Pointer[time.Time] // nil unless this agent has stopped the script for its silence
 }
 
 // meterFile, in an attempt's directory, has what was measured so far, for an agent that takes the attempt over.
@@ -86,6 +88,19 @@ func (at *attempt) measuredSoFar() sweeps.Measurement {
 	m := &at.meter
 	hasNewNeighbor := m.startNumber > 0 && at.agent.scripts.started.Load() > m.startNumber
 	return m.measured.Plus(sweeps.Measurement{SharedWorker: hasNewNeighbor})
+}
+
+// finalMeasurement measures an attempt that may finish its trial. The training of a hung script has ended with its last output.
+func (at *attempt) finalMeasurement(out sweeps.Outcome, read exec.Position) (*sweeps.Measurement, []sweeps.Hint) {
+	if !out.IsSilence() {
+		return at.uploads.FinalMeasurement(time.Now(), read)
+	}
+	since := at.meter.silentSince.Load()
+	if since != nil && since.Equal(exec.LastWritten(at.dir)) {
+		return at.uploads.FinalMeasurement(*since, read)
+	}
+	// An earlier agent has stopped it, or it printed after the signal and may still have been training. The coordinator then estimates, with a warning.
+	return nil, nil
 }
 
 // measureUntil returns the attempt's own part of the training up to a time, or up to its end if that came first.

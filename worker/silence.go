@@ -39,6 +39,7 @@ func (at *attempt) watchSilence() {
 			}
 			at.unsentActivity.Store(new(activity))
 		}
+		at.meter.silentSince.Store(&lastWritten)
 		at.stop(sweeps.ClassTimeout, sweeps.SilenceMessage+limit.String())
 	})
 }

@@ -114,13 +114,20 @@ func (c *Curves) measureAttempt(ref sweeps.AttemptRef, out *sweeps.Outcome, ran 
 	if err != nil {
 		return ignoreNotFound(err)
 	}
-	if !isCompleteTraining(t, out.Class) { // it gets no value to which the worker's doubts could apply
-		removeWarnings(out, func(k sweeps.WarningKind) bool { return k == sweeps.WarnMeasurement || k == sweeps.WarnTiming })
-		return nil
+	var names []string
+	if isCompleteTraining(t, out.Class) {
+		if names, err = c.MeasuredMetrics(ref.Sweep, file); err != nil {
+			return err
+		}
 	}
-	names, err := c.MeasuredMetrics(ref.Sweep, file)
-	if err != nil {
-		return err
+	names = slices.DeleteFunc(names, func(name string) bool { return isSingleNaN(metrics[name]) }) // the script has reported it
+	// The worker's doubts apply only to the values that the trial gets.
+	if !slices.Contains(names, sweeps.MeasuredDuration) {
+		removeWarnings(out, func(k sweeps.WarningKind) bool { return k == sweeps.WarnTiming })
+	}
+	if len(names) == 0 {
+		removeWarnings(out, func(k sweeps.WarningKind) bool { return k == sweeps.WarnMeasurement })
+		return nil
 	}
 	warning, err := c.recordMeasurement(names, ref, m, ran, metrics)
 	out.AddHints(ref.Index, warning)

@@ -48,7 +48,9 @@ func (c *Curves) reportedMetrics(ref sweeps.AttemptRef, names []string) ([]strin
 }
 
 // hasValue ignores the single NaN that a reread records if a pattern finds nothing.
-func hasValue(s sweeps.Summary) bool { return s.Count > 1 || (s.Count == 1 && !math.IsNaN(s.Last)) }
+func hasValue(s sweeps.Summary) bool { return s.Count > 0 && !isSingleNaN(s) }
+
+func isSingleNaN(s sweeps.Summary) bool { return s.Count == 1 && math.IsNaN(s.Last) }
 
 // mixedValuesWarnings warns about the trials whose value of a metric was measured, although the script reports it in others.
 func (c *Curves) mixedValuesWarnings(sw *sweeps.Sweep, name string) (sweeps.Warnings, error) {

@@ -202,6 +202,59 @@ func TestATrialThatOmitsAReportedTimeDoesNotWinSilently(t *testing.T) {
 	}
 }
 
+func TestAReportedNaNIsNotReplacedByAMeasurement(t *testing.T) {
+	t.Parallel()
+	s := timedSweep{t, t.TempDir(), harness.WriteTempFile(t, "s.yaml", "name: s\nmethod: grid\nmetric: {name: duration_s}\n"+
+		"command: [sh, -c, 'if [ ${x} = 0 ]; then echo duration_s=nan; else echo duration_s=${x}; fi']\nparameters: {x: {values: [0, 70, 50]}}")}
+	s.run("1")
+	s.swath("best", "s").WantStdout(t, "x: 50")
+}
+
+func TestATrialWithoutAMeasuredTimeGetsNoWarningAboutIt(t *testing.T) {
+	t.Parallel()
+	// Trial 0 runs from before the end of trial 1 until after it, and reports no time.
+	marker := filepath.Join(t.TempDir(), "started")
+	script := harness.WriteTempFile(t, "train.sh", fmt.Sprintf(`case $1 in
+0) : >%[1]q; while [ -e %[1]q ]; do sleep 0.1; done ;;
+*) until [ -e %[1]q ]; do sleep 0.1; done; sleep 1; echo duration_s=$1 ;;
+esac
+`, marker))
+	s := timedSweep{t, t.TempDir(), harness.WriteTempFile(t, "s.yaml", fmt.Sprintf("name: s\nmethod: grid\nmetric: {name: duration_s}\n"+
+		"command: [sh, %q, '${x}']\nparameters: {x: {values: [0, 50]}}", script))}
+	run := harness.Start(t, "run", s.file, "--slots", "2", "--home", s.home)
+	testutil.WaitUntil(t, "the end of trial 1", func() bool {
+		return strings.Contains(s.swath("results", "s", "--where", "state == 'finished'", "--columns", "x", "--format", "csv").Out, "50")
+	})
+	if err := os.Remove(marker); err != nil {
+		t.Fatal(err)
+	}
+	run.Wait().Want(t, 0)
+	if o := s.swath("status", "s").WantStdout(t, "trial 0: it ended without a value"); strings.Contains(o.Transcript(), "shared its worker") {
+		t.Errorf("no time was measured, but there is a warning about one:\n%s", o.Transcript())
+	}
+}
+
+func TestAHungTrialIsTimedUntilItsLastOutput(t *testing.T) {
+	t.Parallel()
+	// Trial 1 ignores SIGTERM, so it runs for at least 23 seconds.
+	script := harness.WriteTempFile(t, "train.sh", "sleep 0.2\necho acc=0.$1\ntrap '' TERM\n[ $1 = 1 ] || sleep 600\n")
+	s := timedSweep{t, t.TempDir(), harness.WriteTempFile(t, "s.yaml", fmt.Sprintf("name: s\nmethod: grid\n"+maximizeAccuracy+
+		"silence_timeout: 8s\ngrace: 15s\nconstraints: [duration_s <= 8]\ncommand: [sh, %q, '${x}']\nparameters: {x: {values: [1, 9]}}", script))}
+	s.run("1")
+	if o := s.swath("best", "s").Want(t, 0).WantStdout(t, "x: 9"); strings.Contains(o.Transcript(), "estimate") {
+		t.Errorf("the time was not measured:\n%s", o.Transcript())
+	}
+}
+
+func TestATrialThatPrintsAfterItsSilenceGetsOnlyAnEstimate(t *testing.T) {
+	t.Parallel()
+	script := harness.WriteTempFile(t, "train.sh", "trap 'echo acc=0.9; exit' TERM\necho start\n[ $1 = 1 ] || { sleep 600 & wait; }\necho acc=0.1\n")
+	s := timedSweep{t, t.TempDir(), harness.WriteTempFile(t, "s.yaml", fmt.Sprintf("name: s\nmethod: grid\n"+maximizeAccuracy+
+		"silence_timeout: 8s\nconstraints: [duration_s <= 3600]\ncommand: [sh, %q, '${x}']\nparameters: {x: {values: [1, 9]}}", script))}
+	s.run("1")
+	s.swath("best", "s").Want(t, 0).WantStdout(t, "x: 9").WantStderr(t, "its duration_s is only an estimate")
+}
+
 func TestAReusedTrialShowsThatTheScriptReportsItsTime(t *testing.T) {
 	t.Parallel()
 	const file = "method: grid\nmetric: {name: duration_s}\nreuse: true\ncommand: [sh, -c, '[ $0 = 0 ] || echo duration_s=$0', '${x}']\n"

@@ -35,12 +35,12 @@ func (at *Attempt) measurementAtSave(then exec.Moment, written time.Time) (*swee
 	return at.measurementUntil(written, read), err
 }
 
-// FinalMeasurement returns the measurement of an attempt that finishes its trial, and the doubts about it; nil if there is none.
-func (at *Attempt) FinalMeasurement(read exec.Position) (m *sweeps.Measurement, hints []sweeps.Hint) {
+// FinalMeasurement returns the measurement of a training that ended at a time, and the doubts about it; nil if there is none.
+func (at *Attempt) FinalMeasurement(end time.Time, read exec.Position) (m *sweeps.Measurement, hints []sweeps.Hint) {
 	if at.Measure == nil || at.IsLocalOnly {
 		return nil, nil
 	}
-	m = at.measurementUntil(time.Now(), read)
+	m = at.measurementUntil(end, read)
 	if m == nil {
 		return nil, nil
 	}
