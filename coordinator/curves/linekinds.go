@@ -38,5 +38,5 @@ func (c *Curves) dropUncountedResult(ref sweeps.AttemptRef, out *sweeps.Outcome)
 // wasStoppedUncounted reports whether dropUncountedResult has taken the result of a stopped trial.
 func wasStoppedUncounted(t *sweeps.Trial, objective string) bool {
 	result := t.Metrics[objective]
-	return t.Outcome.Class == sweeps.ClassStopped && result.Count == 1 && math.IsNaN(result.Last)
+	return t.Outcome.Class == sweeps.ClassStopped && isSingleNaN(result)
 }

@@ -212,7 +212,8 @@ func TestAReportedNaNIsNotReplacedByAMeasurement(t *testing.T) {
 
 func TestATrialWithoutAMeasuredTimeGetsNoWarningAboutIt(t *testing.T) {
 	t.Parallel()
-	// Trial 0 runs from before the end of trial 1 until after it, and reports no time.
+	// Trial 0 runs from before the end of trial 1 until after it, and reports no time. Trial 1 sleeps, because the worker can miss an
+	// overlap of a few milliseconds.
 	marker := filepath.Join(t.TempDir(), "started")
 	script := harness.WriteTempFile(t, "train.sh", fmt.Sprintf(`case $1 in
 0) : >%[1]q; while [ -e %[1]q ]; do sleep 0.1; done ;;
@@ -234,13 +235,20 @@ esac
 	}
 }
 
+// runSilentSweep runs a shell script with the arguments 1 and 9, one after the other, under a silence_timeout of 8 seconds.
+func runSilentSweep(t *testing.T, script, keys string) timedSweep {
+	t.Helper()
+	source := fmt.Sprintf("name: s\nmethod: grid\n%ssilence_timeout: 8s\ncommand: [sh, %q, '${x}']\nparameters: {x: {values: [1, 9]}}\n%s",
+		maximizeAccuracy, harness.WriteTempFile(t, "train.sh", script), keys)
+	s := timedSweep{t, t.TempDir(), harness.WriteTempFile(t, "s.yaml", source)}
+	s.run("1")
+	return s
+}
+
 func TestAHungTrialIsTimedUntilItsLastOutput(t *testing.T) {
 	t.Parallel()
 	// Trial 1 ignores SIGTERM, so it runs for at least 23 seconds.
-	script := harness.WriteTempFile(t, "train.sh", "sleep 0.2\necho acc=0.$1\ntrap '' TERM\n[ $1 = 1 ] || sleep 600\n")
-	s := timedSweep{t, t.TempDir(), harness.WriteTempFile(t, "s.yaml", fmt.Sprintf("name: s\nmethod: grid\n"+maximizeAccuracy+
-		"silence_timeout: 8s\ngrace: 15s\nconstraints: [duration_s <= 8]\ncommand: [sh, %q, '${x}']\nparameters: {x: {values: [1, 9]}}", script))}
-	s.run("1")
+	s := runSilentSweep(t, "sleep 0.2\necho acc=0.$1\ntrap '' TERM\n[ $1 = 1 ] || sleep 600\n", "grace: 15s\nconstraints: [duration_s <= 8]")
 	if o := s.swath("best", "s").Want(t, 0).WantStdout(t, "x: 9"); strings.Contains(o.Transcript(), "estimate") {
 		t.Errorf("the time was not measured:\n%s", o.Transcript())
 	}
@@ -248,10 +256,7 @@ func TestAHungTrialIsTimedUntilItsLastOutput(t *testing.T) {
 
 func TestATrialThatPrintsAfterItsSilenceGetsOnlyAnEstimate(t *testing.T) {
 	t.Parallel()
-	script := harness.WriteTempFile(t, "train.sh", "trap 'echo acc=0.9; exit' TERM\necho start\n[ $1 = 1 ] || { sleep 600 & wait; }\necho acc=0.1\n")
-	s := timedSweep{t, t.TempDir(), harness.WriteTempFile(t, "s.yaml", fmt.Sprintf("name: s\nmethod: grid\n"+maximizeAccuracy+
-		"silence_timeout: 8s\nconstraints: [duration_s <= 3600]\ncommand: [sh, %q, '${x}']\nparameters: {x: {values: [1, 9]}}", script))}
-	s.run("1")
+	s := runSilentSweep(t, "trap 'echo acc=0.9; exit' TERM\necho start\n[ $1 = 1 ] || { sleep 600 & wait; }\necho acc=0.1\n", "constraints: [duration_s <= 3600]")
 	s.swath("best", "s").Want(t, 0).WantStdout(t, "x: 9").WantStderr(t, "its duration_s is only an estimate")
 }
 
