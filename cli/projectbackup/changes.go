@@ -75,6 +75,9 @@ func (s Store) ReportAndPrune(st *sweeps.SweepStatus, isInterrupted bool) {
 	if note, hasChanges := m.describeChanges(dir, changed); hasChanges {
 		st.AllWarnings.Add(note)
 	}
+	if isIdle {
+		m.reportCredentials(&st.AllWarnings)
+	}
 }
 
 // isElsewhere reports whether the project is on another machine. Machines may share the home, but not the project.
@@ -103,6 +106,11 @@ func (m *manifest) pruneAtEnd(dir string, sw *sweeps.Sweep) {
 	for i, f := range m.Files {
 		if !f.IsDropped && m.wasChangedAfter(f, sw.Ended) {
 			m.Files[i].HasLateChange = true
+		}
+	}
+	for name := range m.Credentials {
+		if !m.hasReplacedCredentials(name) || m.wasChangedAfter(file{Path: name}, sw.Ended) {
+			m.Credentials[name] = ""
 		}
 	}
 }

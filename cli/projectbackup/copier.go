@@ -11,7 +11,7 @@ import (
 	"swath/internal/fileio"
 	"swath/internal/retry"
 	"swath/sweeps"
-	"swath/worker/outputpaths"
+	"swath/worker/code"
 )
 
 const (
@@ -77,13 +77,15 @@ func (c *copier) close() {
 	_ = c.lock.Close()           // nothing was written to it
 }
 
-// copyAll copies the candidates that fit, except credentials. It notes in the manifest if a model does not fit.
+// copyAll copies the candidates that fit, except credentials. It notes those in the manifest, and whether a model does not fit.
 func (c *copier) copyAll(ctx context.Context, m *manifest, candidates []candidate) (copies []file, err error) {
 	countByType := map[string]int{}
 	for _, f := range candidates {
 		extension, isCopied := filepath.Ext(f.Path), false
 		hasRoom := len(copies) < maxFiles && countByType[extension] < maxFilesOfType
-		if hasRoom && !outputpaths.LooksLikeCredentials(filepath.Join(c.root, f.Path)) {
+		if hasRoom && code.LooksLikeCredentials(filepath.Join(c.root, f.Path)) {
+			m.recordCredentials(f.Path)
+		} else if hasRoom {
 			if isCopied, err = c.copy(ctx, f.file); err != nil {
 				return nil, err
 			}

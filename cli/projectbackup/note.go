@@ -15,9 +15,11 @@ import (
 	"swath/sweeps"
 )
 
+// maxListed bounds the names in a note.
+const maxListed = 6
+
 // describeChanges returns the note about replaced files. Its commands restore the newest version of each that is known to be the user's.
 func (m *manifest) describeChanges(dir string, changed []file) (note sweeps.Warning, hasChanges bool) {
-	const maxListed = 6
 	var names, copyDirs []string
 	preferred := map[string]file{}
 	for _, f := range changed {

@@ -105,7 +105,8 @@ func (m *manifest) selectForRenewal(dir string, candidates []candidate, stop tim
 		entries[f.Path] = append(entries[f.Path], f)
 	}
 	for _, c := range candidates {
-		lacksCopy, hasCurrentCopy := false, false
+		digest, isCredentials := m.Credentials[c.Path]
+		lacksCopy, hasCurrentCopy := isCredentials && digest == "", false
 		c.Slot = len(entries[c.Path])
 		for _, f := range entries[c.Path] {
 			if !f.hasCopy(dir) {

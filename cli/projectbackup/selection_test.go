@@ -6,9 +6,12 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"swath/internal/testutil"
+	"swath/sweeps"
 )
 
 func (f *fixture) git(args ...string) {
@@ -55,12 +58,43 @@ func TestCredentialsAreNotCopied(t *testing.T) {
 		f.write(name, "made-up text", 5)
 	}
 	f.write("cluster-login", "-----BEGIN OPENSSH PRIVATE KEY-----\nmade-up text", 5)
-	results := []string{"answer_key.csv", "cls_token.pt", "first_pass.csv", "next_token.json", "password_strength.csv", "secret_model.pkl", "secretion.csv", "tokenizer.json", "tokens.txt"}
+	results := []string{
+		"answer_key.csv", "cls_token.pt", "first_pass.csv", "loss_per_token.txt", "next_token.json", "password_strength.csv",
+		"recovered_secret.csv", "secret.png", "secret_model.pkl", "secretion.csv", "tokenizer.json", "tokens.txt",
+	}
 	for _, name := range results {
 		f.write(name, "text", 5)
 	}
 	f.take("s1")
 	f.wantCopies("s1", results...)
+}
+
+func TestTheLossOfSkippedCredentialsIsReported(t *testing.T) {
+	f := newFixture(t)
+	for _, name := range []string{"secret.txt", "token.txt", "kaggle.json", "id_rsa"} {
+		f.write(name, "mine", 5)
+	}
+	wantNote := func(end time.Time, names string) {
+		t.Helper()
+		notes := f.status(sweeps.SweepFinished, end)
+		if len(notes) != 1 || !strings.Contains(notes[0].Problem, "deleted "+names+"; the backup has no copy") {
+			t.Errorf("got the notes %v, want one about %s", notes, names)
+		}
+	}
+	f.take("s1")
+	f.write("secret.txt", "trial", 0)
+	f.write("token.txt", "mine", 0)
+	end := time.Now()
+	f.instant()
+	f.write("kaggle.json", "the user's new key", 0)
+	wantNote(end, "secret.txt")
+	f.check(os.Remove(f.path("id_rsa")))
+	wantNote(end, "secret.txt")
+
+	f.renew(sweeps.SweepFinished, end)
+	f.check(os.Remove(f.path("token.txt")))
+	wantNote(time.Now(), "secret.txt, token.txt")
+	f.wantCopies("s1")
 }
 
 func TestGitIsTrustedOnlyForRegularFilesThatItWatches(t *testing.T) {

@@ -43,6 +43,9 @@ type manifest struct {
 	StartTime, StopTime time.Time
 	Files               []file // those of the first copy are in the order of their priority
 	HasAllModels        bool
+	// Credentials has the digests of the files that were skipped as credentials, by path. If the sweep has ended without changing such a
+	// file, its digest is empty.
+	Credentials map[string]string
 	// IsPruned says that the sweep has ended, and that only changed files have a copy.
 	IsPruned bool
 	// RanInPlace says that the sweep has finished, and that all its trials ran in the project.

@@ -4,15 +4,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/internal/chunk"
 	"swath/internal/fileio"
+	"swath/internal/plural"
 	"swath/sweeps"
+	"swath/sweeps/command"
 	"swath/sweeps/spec"
 	"swath/worker/bundle"
 	"swath/worker/code"
@@ -123,7 +127,23 @@ func (f *File) snapshotTree(ctx context.Context) (code.Tree, error) {
 	for _, file := range f.Spec.Settings { // git may ignore it
 		own = append(own, filepath.Join(f.WorkDir, file))
 	}
-	return code.FindTree(f.WorkDir, own, f.Spec.Data, maxSnapshotSize)
+	tree, err := code.FindTree(f.WorkDir, own, f.Spec.Data, maxSnapshotSize)
+	if len(tree.Credentials) > 0 {
+		tree.AddNamedCredentials(f.possiblePaths())
+	}
+	return tree, err
+}
+
+// possiblePaths returns the words of the command, the setup, the variables and the parameters. The value of --key=server.pem is a word too.
+func (f *File) possiblePaths() []string {
+	texts := slices.Concat(f.Spec.Command, f.Spec.Setup, slices.Collect(maps.Values(f.Spec.Env)))
+	texts = append(texts, fmt.Sprintln(f.Spec.Space.PossibleInputFiles()...))
+	for _, params := range f.firstParams() { // they also have the constants
+		for _, value := range params {
+			texts = append(texts, fmt.Sprint(value))
+		}
+	}
+	return strings.FieldsFunc(strings.Join(texts, " "), func(r rune) bool { return strings.ContainsRune(" \t\n=,;<'\"()[]", r) })
 }
 
 // uploadSnapshot packs the directory of a program and uploads it, unless the coordinator has it.
@@ -134,6 +154,11 @@ func (a *Loader) uploadSnapshot(ctx context.Context, cl *home.Client, id sweeps.
 	}
 	if len(tree.OmittedFiles) > 0 {
 		a.Note("the copy of %s for other machines leaves out data and checkpoints: %s", tree.Root, code.DescribeLargest(tree.OmittedFiles))
+	}
+	if len(tree.Credentials) > 0 {
+		const maxListed = 10
+		a.Note("the copy of %s for other machines leaves out what looks like credentials: %s\nhint: if trials need them, %s",
+			tree.Root, plural.JoinAtMost(tree.Credentials, maxListed), command.CredentialsHint)
 	}
 	tmp, err := os.MkdirTemp("", "swath-code-")
 	if err != nil {

@@ -29,9 +29,11 @@ func (a *Loader) noteUnsentInputs(ctx context.Context, cl *home.Client, f *File)
 	}
 	var inputs, credentials []string
 	for _, name := range unsent {
-		if outputpaths.LooksLikeCredentials(filepath.Join(f.WorkDir, name)) {
+		switch {
+		case slices.Contains(f.uploadedTree.Credentials, path.Join(f.uploadedTree.Dir, name)): // the note about the snapshot has named it
+		case code.LooksLikeCredentials(filepath.Join(f.WorkDir, name)):
 			credentials = append(credentials, name)
-		} else {
+		default:
 			inputs = append(inputs, name)
 		}
 	}

@@ -31,11 +31,12 @@ command: [sh, -c, 'test $(printenv DB_PASSWORD | wc -c) = 8']
 
 func TestSubmitProposesNoCredentialsAsData(t *testing.T) {
 	p := harness.NewProject(t, "")
-	p.Write("exp/trial.sh", `cat "table.npz" "api_keys.npz"`)
+	p.Write("exp/trial.sh", `cat "table.npz" "api_keys.json"`)
 	p.Write("exp/table.npz", "step=1 loss=0.5\n")
-	p.Write("exp/api_keys.npz", "PRIVATE KEY\n")
+	p.Write("exp/api_keys.json", "made up\n")
+	p.Write("exp/.gitignore", "api_keys.json\n")
 	_, addr := harness.StartCoordinator(t, t.TempDir())
 	r := harness.RunInProcess(t, "submit", p.File, "--coordinator", addr).Want(t, 0)
 	r.WantStderr(t, "data: [table.npz]")
-	r.WantStderr(t, "workers do not get api_keys.npz")
+	r.WantStderr(t, "workers do not get api_keys.json")
 }

@@ -18,6 +18,7 @@ import (
 var (
 	notFoundPattern         = lazyregexp.New(`(?i)FileNotFoundError|no such file or directory`)
 	permissionDeniedPattern = lazyregexp.New(`(?i)PermissionError|permission denied`)
+	failedImportPattern     = lazyregexp.New(`(?:No module named|cannot import name) '(?:\w+\.)*(\w+)'`)
 	// pathPattern matches a quoted name, or a word with a slash or a file extension.
 	pathPattern = lazyregexp.New(`["']([^"'\n]+)["']|([^\s"':]*(?:/|\w\.[a-z])[^\s"':]+)`)
 )
@@ -37,18 +38,37 @@ func (t *Trial) dataFileHint() string {
 	case isData && permissionDeniedPattern().MatchString(t.Outcome.Message):
 		return fmt.Sprintf("the script cannot write %s, because a worker's copy of `data` is read-only; hint: write to another path, or list the file under `outputs`", file)
 	case !isData && isAbsent && notFoundPattern().MatchString(t.Outcome.Message):
-		problem := fmt.Sprintf("%s is not in the code snapshot, which omits %s", file, code.OmissionReason(file))
-		if command.IsNamedLikeCredentials(file) {
-			return problem + "; hint: " + command.CredentialsHint
-		}
-		var entries []string
-		for _, d := range t.Task.Data {
-			entries = append(entries, d.Path)
-		}
-		entries = append(entries, filepath.ToSlash(t.topmostMissingPath(file)))
-		return problem + "; hint: " + sweeps.EntryHint("if it is an input, add to the sweep file", "data: "+formatYAMLList(entries...))
+		return t.unsentFileHint(file)
 	}
 	return ""
+}
+
+// unsentModuleHint returns advice if the script imports a module of credentials in a way that the submitter could not follow.
+func (t *Trial) unsentModuleHint() string {
+	match := failedImportPattern().FindStringSubmatch(t.Outcome.Message)
+	if match == nil || t.SnapshotDir == "" || t.Task.Sources == nil || !command.IsNamedLikeCredentials(match[1]+".py") {
+		return ""
+	}
+	for _, f := range t.Task.Sources.Files {
+		if filepath.Base(f.Path) == match[1]+".py" && !fileio.Exists(filepath.Join(t.SnapshotDir, f.Path)) {
+			return t.unsentFileHint(f.Path)
+		}
+	}
+	return ""
+}
+
+// unsentFileHint says why the snapshot lacks a file, and how to send it.
+func (t *Trial) unsentFileHint(file string) string {
+	problem := fmt.Sprintf("%s is not in the code snapshot, which omits %s", file, code.OmissionReason(file))
+	if command.IsNamedLikeCredentials(file) {
+		return problem + "; hint: " + command.CredentialsHint
+	}
+	var entries []string
+	for _, d := range t.Task.Data {
+		entries = append(entries, d.Path)
+	}
+	entries = append(entries, filepath.ToSlash(t.topmostMissingPath(file)))
+	return problem + "; hint: " + sweeps.EntryHint("if it is an input, add to the sweep file", "data: "+formatYAMLList(entries...))
 }
 
 // pathInErrorMessage returns the last path in the error message, relative to the working directory; empty if the project has no such path.

@@ -18,6 +18,10 @@ func TestAdviceAboutCopiedData(t *testing.T) {
 		{"FileNotFoundError: ratings.npz not found.", "omits .npz files unless git tracks them"},
 		{"cat: data/u.data: No such file or directory", "data: [faces, data]"},
 		{missing + "'keys/kaggle.json'", "hint: put credentials on the workers"},
+		{missing + "'loss_per_token.txt'", "data: [faces, loss_per_token.txt]"},
+		{"ModuleNotFoundError: No module named 'api_keys'", "lib/api_keys.py is not in the code snapshot"},
+		{"ImportError: cannot import name 'api_keys' from 'lib'", "lib/api_keys.py is not in the code snapshot"},
+		{"ImportError: cannot import name 'credentials' from 'google.auth'", ""},
 		{missing + "'/mnt/u.data'", ""},
 		{missing + "'faces/typo.png'", ""},
 		{"KeyError: 'data'", ""},
@@ -26,6 +30,7 @@ func TestAdviceAboutCopiedData(t *testing.T) {
 	} {
 		trial, snapshot := printing(t, ""), t.TempDir()
 		trial.Task.WorkDir, trial.Task.Data = filepath.Join(trial.Dir, "away"), []sweeps.Data{{Path: "faces"}}
+		trial.Task.Sources = &sweeps.SourceText{Files: []sweeps.SourceFile{{Path: "lib/api_keys.py"}}}
 		trial.Outcome = sweeps.Outcome{Class: sweeps.ClassExit, Message: "exit code 1: " + strings.ReplaceAll(c.message, "COPY", snapshot)}
 		if got := first(trial).Text; got != "" {
 			t.Errorf("%s: got %q in the user's own directory", c.message, got)

@@ -9,6 +9,7 @@ import (
 
 	"swath/internal/fileio"
 	"swath/sweeps"
+	"swath/sweeps/command"
 	"swath/sweeps/configfile"
 )
 
@@ -96,7 +97,7 @@ func (r *recorder) add(name, file string, role sweeps.FileRole) {
 	f.Digest, f.Stamp = string(current), string(now)
 	f.Executable = info.Mode()&0o100 != 0
 	isText := int64(len(content)) == info.Size() && !slices.Contains(content, 0)
-	if isText && len(content) <= r.bytesLeft && r.mayStoreText(f, file) {
+	if isText && len(content) <= r.bytesLeft && r.mayStoreText(f, file) && !command.IsCredentialsFile(file, content) {
 		f.Text = string(content)
 		f.Omitted = false
 		r.bytesLeft -= len(content)

@@ -65,6 +65,20 @@ func TestSecretsHaveOnlyADigest(t *testing.T) {
 	}
 }
 
+func TestCredentialsHaveOnlyADigest(t *testing.T) {
+	dir := t.TempDir()
+	putFiles(t, dir, map[string]string{"train.py": "import api_keys", "api_keys.py": "KEY = 'made up'", "secrets.yaml": "key: made up"})
+	files := Open(dir, []string{"python", "train.py", "secrets.yaml"}).Record(RecordOptions{Task: &sweeps.Task{}}).Files
+	if len(files) != 3 {
+		t.Fatalf("the record has %+v", files)
+	}
+	for _, f := range files {
+		if f.Digest == "" || !f.InVersion() || (f.Text != "") != (f.Path == "train.py") {
+			t.Errorf("%s is recorded as %+v", f.Path, f)
+		}
+	}
+}
+
 func TestARecordSaysThatItWasCut(t *testing.T) {
 	dir, files := t.TempDir(), map[string]string{"train.py": "#", "z.py": "#"}
 	for i := range sweeps.MaxSourceFiles {

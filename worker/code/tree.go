@@ -24,6 +24,7 @@ type Tree struct {
 	Size         int64       // of all files, in bytes
 	data         []string    // directories and files that are not copied, from Root
 	OmittedFiles []SizedFile // files that are not copied: git does not track them, and they are neither the program's nor look like code
+	Credentials  []string    // further files that are not copied: git does not track them, and they look like credentials
 }
 
 // SizedFile is a file with its size.
@@ -48,7 +49,7 @@ var ErrTooLarge = errors.New("too large to copy")
 // are all files that git does not ignore, in the whole repository, as they are now. If the
 // repository is too large, only its files in the directory are chosen. Outside of a repository all
 // files of the directory are chosen. Some files are copied only if git tracks them: hidden files,
-// which may be keys, environments, caches, checkpoints and files of more than 10 MiB. The program's
+// credentials, environments, caches, checkpoints and files of more than 10 MiB. The program's
 // own files are always copied. Nothing is copied of data, whose paths begin at the program's directory.
 func FindTree(dir string, own, data []string, limit int64) (Tree, error) {
 	dir, err := filepath.EvalSymlinks(dir)
@@ -185,8 +186,7 @@ func (t *Tree) addOwnFilesAndCheckSize(own []string, limit int64) error {
 		}
 		name = filepath.ToSlash(name)
 		if _, is := slices.BinarySearch(listed, name); !is {
-			t.add(name, true)
-			t.OmittedFiles = slices.DeleteFunc(t.OmittedFiles, func(f SizedFile) bool { return f.Name == name })
+			t.addNeeded(name)
 		}
 	}
 	slices.Sort(t.Files)
@@ -197,12 +197,20 @@ func (t *Tree) addOwnFilesAndCheckSize(own []string, limit int64) error {
 	return t.tooLargeError(limit)
 }
 
+// addNeeded adds a file even if it was omitted.
+func (t *Tree) addNeeded(name string) {
+	t.add(name, true)
+	t.OmittedFiles = slices.DeleteFunc(t.OmittedFiles, func(f SizedFile) bool { return f.Name == name })
+	t.Credentials = slices.DeleteFunc(t.Credentials, func(other string) bool { return other == name })
+}
+
 // add adds a file, if it exists. A file that git does not track has to look like code.
 func (t *Tree) add(name string, tracked bool) {
 	if name == "" || t.isData(name) {
 		return
 	}
-	st, err := os.Lstat(filepath.Join(t.Root, filepath.FromSlash(name)))
+	file := filepath.Join(t.Root, filepath.FromSlash(name))
+	st, err := os.Lstat(file)
 	if err != nil || (!st.Mode().IsRegular() && st.Mode()&fs.ModeSymlink == 0) {
 		return
 	}
@@ -210,12 +218,16 @@ func (t *Tree) add(name string, tracked bool) {
 		t.OmittedFiles = append(t.OmittedFiles, SizedFile{name, st.Size()})
 		return
 	}
+	if !tracked && LooksLikeCredentials(file) {
+		t.Credentials = append(t.Credentials, name)
+		return
+	}
 	t.Files = append(t.Files, name)
 	t.Size += st.Size()
 }
 
 // Omits reports whether neither the copy nor the data has a file, or some file of a directory. The path is relative to the program's directory.
-// Hidden and generated files do not count.
+// Hidden and generated files do not count. Nor do the credentials in a directory, because listing it under `data` would send them.
 func (t *Tree) Omits(name string) bool {
 	name = path.Join(t.Dir, name)
 	if _, isCopied := slices.BinarySearch(t.Files, name); isCopied || t.isData(name) {
@@ -233,7 +245,9 @@ func (t *Tree) Omits(name string) bool {
 	}
 	entries, _ := os.ReadDir(file) // an unreadable directory cannot be sent either
 	inRoot := Tree{Root: t.Root, Files: t.Files, data: t.data}
-	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return inRoot.Omits(path.Join(name, e.Name())) })
+	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
+		return inRoot.Omits(path.Join(name, e.Name())) && !LooksLikeCredentials(filepath.Join(file, e.Name()))
+	})
 }
 
 // isData reports whether a file or directory belongs to the data.
@@ -286,7 +300,7 @@ func OmissionReason(name string) string {
 	case slices.ContainsFunc(strings.Split(filepath.ToSlash(name), "/"), func(part string) bool { return part != ".." && isHiddenOrGenerated(part) }):
 		return "hidden and generated files unless git tracks them"
 	}
-	return "files outside the project, files that git ignores and large files"
+	return "files outside the project, files that git ignores, credentials and large files"
 }
 
 // checkpointExtensions are the extensions of files with trained models.
