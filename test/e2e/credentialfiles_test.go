@@ -12,7 +12,7 @@ import (
 
 func TestCredentialsReachWorkersOnlyAsData(t *testing.T) {
 	t.Parallel()
-	p := harness.NewProject(t, "retries: 0\n")
+	p := harness.NewProject(t, "retries: 0\ncode: snapshot\n") // with it, a coordinator on this machine copies the data too
 	p.Write("exp/trial.sh", `set -e; . ../lib/say.sh; test ! -e id_rsa; cat tokenizer.json; loss=$(cat hf_token.txt); say $loss`)
 	p.Write("exp/tokenizer.json", "{}\n")
 	p.Write("exp/hf_token.txt", "0.25\n")
