@@ -28,7 +28,7 @@ func TestImport(t *testing.T) {
 		w := newWorld(t)
 		defer func() { w.end() }()
 		for range 2 { // the second repeats the first, whose answer was lost
-			st, err := w.Import(coordinator.WithUser(t.Context(), "anna", sweeps.RoleUser), elsewhere("a"))
+			st, err := w.Import(coordinator.WithUser(t.Context(), "anna", sweeps.RoleResearcher), elsewhere("a"))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -19,7 +19,7 @@ func TestOnlyTheOwnerChangesASweep(t *testing.T) {
 			user string
 			want error
 		}{{"ben", sweeps.ErrNotOwner}, {"anna", nil}} {
-			ctx := coordinator.WithConfirmation(coordinator.WithUser(w.Context(), c.user, sweeps.RoleUser))
+			ctx := coordinator.WithConfirmation(coordinator.WithUser(w.Context(), c.user, sweeps.RoleAdmin))
 			_, cancelErr := w.Cancel(ctx, "s")
 			synctest.Wait()
 			if _, err := w.Clean(ctx, "s", sweeps.CleanRequest{Checkpoints: true}); !errors.Is(cancelErr, c.want) || !errors.Is(err, c.want) {

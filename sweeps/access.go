@@ -30,13 +30,28 @@ const (
 	RoleWorker     Role = "worker"     // runs trials
 	RoleViewer     Role = "viewer"     // reads sweeps, results and logs
 	RoleResearcher Role = "researcher" // does what a viewer does, submits sweeps, and changes its own
-	RoleUser       Role = "user"       // does what a researcher does, and changes every sweep
-	RoleAdmin      Role = "admin"      // does what a user does, and decides about workers and members
+	RoleUser       Role = "user"       // another name of RoleResearcher; see [Role.Canonical]
+	RoleAdmin      Role = "admin"      // does what a researcher does, changes every sweep, and decides about workers and members
 	RoleOwner      Role = "owner"      // does everything
 )
 
+// Canonical returns the role that a name means. Every name from a request, a record or a certificate passes through it, so no other code
+// has to know RoleUser.
+func (r Role) Canonical() Role {
+	if r == RoleUser {
+		return RoleResearcher
+	}
+	return r
+}
+
+// UnmarshalText reads the role of a stored token or member.
+func (r *Role) UnmarshalText(name []byte) error {
+	*r = Role(name).Canonical()
+	return nil
+}
+
 // JoinRoles are the roles that a token can give.
-var JoinRoles = []Role{RoleWorker, RoleViewer, RoleResearcher, RoleUser, RoleAdmin}
+var JoinRoles = []Role{RoleWorker, RoleViewer, RoleResearcher, RoleAdmin}
 
 // JoinToken is the record of a token with which machines or users join a coordinator.
 type JoinToken struct {
@@ -49,6 +64,9 @@ type JoinToken struct {
 	UseCount  int       `json:"used"`
 	CreatedBy string    `json:"by,omitempty"` // the id of the member who made it
 }
+
+// IsUsedUp reports whether no further member may join with the token.
+func (t JoinToken) IsUsedUp() bool { return t.MaxUses > 0 && t.UseCount >= t.MaxUses }
 
 // Member is a machine or a user that joined a coordinator.
 type Member struct {

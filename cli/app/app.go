@@ -3,6 +3,7 @@ package app
 import (
 	"io"
 	"log/slog"
+	"os"
 	"sync/atomic"
 	"time"
 
@@ -20,6 +21,8 @@ type App struct {
 	JSON           bool      // --json was given
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
+	PrivateStdout  bool        // only the user can read Stdout, so it may show a key
+	PrivateStderr  bool        // the same for Stderr
 	ConnFlags      string      // the flags that hints need in order to reach the same coordinator or home
 	LastFile       SweepSource // the sweep file that was read last
 
@@ -43,7 +46,21 @@ var LongLivedAnnotation = map[string]string{"serving": "yes"}
 
 // New starts an invocation. Its configuration is read once the command is known.
 func New(version string, stdin io.Reader, stdout, stderr io.Writer) *App {
-	return &App{Version: version, StartTime: console.Now(), Stdin: stdin, Stdout: console.NewOutput(stdout), Stderr: console.NewOutput(stderr)}
+	return &App{
+		Version: version, StartTime: console.Now(), Stdin: stdin, Stdout: console.NewOutput(stdout), Stderr: console.NewOutput(stderr),
+		PrivateStdout: isPrivate(stdout), PrivateStderr: isPrivate(stderr),
+	}
+}
+
+// isPrivate reports whether w is a terminal, or a file that only its owner can read. A pipe may lead to any log.
+func isPrivate(w io.Writer) bool {
+	if f, isFile := w.(*os.File); isFile {
+		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
+			return info.Mode().Perm()&0o044 == 0
+		}
+	}
+	_, isTerminal := console.TerminalWidth(w)
+	return isTerminal
 }
 
 // Logger returns a logger to w, at the level, or at debug level with --verbose.

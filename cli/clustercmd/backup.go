@@ -7,6 +7,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -93,7 +95,7 @@ specify one of its files.
 A coordinator on the restored home resumes the sweeps as of the backup. If it has the old coordinator's
 address, workers reconnect and resend the missing data of their running trials. Do not run the old
 coordinator at the same time. It shuts down when it learns of its replacement, from the backup directory
-or from a worker.
+or from a worker. The command lists the clients that the restored home admits.
 
 With --sweep, restore one removed sweep with its trials, metrics, logs, artifacts and checkpoints. The
 coordinator uses its latest backup that contains the sweep, unless you specify BACKUP. An unfinished
@@ -167,15 +169,40 @@ func (a *commands) restoreSweep(ctx context.Context, from []string, sweep, name 
 	return err
 }
 
-// restoreHome creates the home from a backup, and warns that later revocations are lost.
+// restoreHome creates the home from a backup.
 func (a *commands) restoreHome(restore func(dir, from string) (asOf time.Time, err error), from string) error {
 	asOf, err := restore(a.Config.Home, from)
-	if err == nil && !asOf.IsZero() {
-		a.Warn("users and workers that were revoked after %s have access again\nhint: when the coordinator is running, list them with `swath token ls`, and revoke them again",
-			asOf.Local().Format(time.DateTime))
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		a.warnOfSharedCheckpoints(home.CountSharedCheckpoints(from), "with the same --shared-checkpoints, the restored home reads those that still exist, but never deletes them")
+	a.warnOfSharedCheckpoints(home.CountSharedCheckpoints(from), "with the same --shared-checkpoints, the restored home reads those that still exist, but never deletes them")
+	if asOf.IsZero() {
+		return nil
 	}
-	return err
+	return a.listAdmittedClients(asOf)
+}
+
+// listAdmittedClients says who has access to a restored home, because the backup lacks later revocations.
+func (a *commands) listAdmittedClients(asOf time.Time) error {
+	authority, err := home.OpenAuthority(a.Config.Home) // it drops what has expired
+	if err != nil {
+		return err
+	}
+	tokens, members := authority.List()
+	var admitted []string
+	for _, m := range members {
+		if m.RevokedAt.IsZero() && m.Role != sweeps.RoleOwner {
+			admitted = append(admitted, fmt.Sprintf("%s %s", m.Role, m.Name))
+		}
+	}
+	for _, t := range tokens {
+		if !t.IsUsedUp() {
+			admitted = append(admitted, fmt.Sprintf("token %s for %s", t.ID, roleWithArticle(t.Role)))
+		}
+	}
+	slices.Sort(admitted)
+	admitted = append(slices.Compact(admitted), "clients that joined after the backup") // their certificates are enough
+	a.Warn("the restored home admits these clients, even if they were revoked after %s: %s\nhint: when the coordinator is running, check `swath token ls`, and revoke them again",
+		asOf.Local().Format(time.DateTime), strings.Join(admitted, ", "))
+	return nil
 }

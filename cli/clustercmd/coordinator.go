@@ -38,7 +38,9 @@ can also restart the coordinator at any time: running trials continue, and no re
 
 On a loopback address, it accepts only your account and root. On any other address, it requires TLS and
 authentication, and prints the command with which workers join. swath token create prints more such
-commands. For swath ui on other machines, add --http 0.0.0.0:7421. Repeat --listen and --http at every start.`,
+commands. For swath ui on other machines, add --http 0.0.0.0:7421. Repeat --listen and --http at every start.
+
+It prints tokens only to a terminal, to a file that only its owner can read, or inside JSON.`,
 		Example: `  swath coordinator
   swath coordinator --listen 127.0.0.1:7420 --home /srv/swath
   swath coordinator --listen 0.0.0.0:7420 --http 0.0.0.0:7421
@@ -50,7 +52,7 @@ commands. For swath ui on other machines, add --http 0.0.0.0:7421. Repeat --list
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.runCoordinator(cmd.Context(), opt) },
 	}
 	sshhosts.AddCoordinatorFlags(cmd.Flags(), home.DefaultAddress)
-	cmd.Flags().BoolVar(&a.host.HideTokens, "hide-tokens", false, "print no join token or dashboard key, for logs that others can read")
+	cmd.Flags().BoolVar(&a.host.HideTokens, "hide-tokens", false, "print no join token or dashboard key, not even to a terminal or inside JSON")
 	a.host.AddInsecureFlag(cmd.Flags())
 	cmd.Flags().StringVar(&opt.restore, "restore", "", "restore this `BACKUP` first, if the swath home has no sweeps yet")
 	opt.flags = cmd.Flags()
@@ -116,7 +118,7 @@ func (a *commands) serveCoordinator(ctx context.Context, membersOnly bool, flags
 	if url := home.DashboardAddress(a.Config.Home); url != "" {
 		ready["page"] = url
 	}
-	token, join, err := a.host.CreateWorkerInvitation(s)
+	token, join, err := a.host.CreateWorkerInvitation(s, a.JSON || a.PrivateStdout)
 	if err != nil {
 		return errors.Join(err, s.Stop())
 	}

@@ -187,7 +187,7 @@ func (a *commands) warnIfTrialsRunAsAdmin(ctx context.Context, addr string) {
 	defer cl.Close()
 	_, members, err := cl.TokensAndMembers(ctx) // fails if this account is no admin
 	submits := func(m sweeps.Member) bool {
-		return (m.Role == sweeps.RoleResearcher || m.Role == sweeps.RoleUser) && m.RevokedAt.IsZero()
+		return m.Role.Canonical() == sweeps.RoleResearcher && m.RevokedAt.IsZero()
 	}
 	if err == nil && slices.ContainsFunc(members, submits) {
 		a.Warn("trials run as your account, which is an admin of the coordinator, so anyone who can submit sweeps can become admin\nhint: start the worker as another account")

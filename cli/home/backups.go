@@ -86,7 +86,7 @@ func generationOf(w backup.Writer) sweeps.Generation {
 // stepDownIfReplaced ends this coordinator if a worker knows a later one with the same records, and that one answers. Its certificate shows that it
 // has the same members.
 func (s *Server) stepDownIfReplaced(by sweeps.Generation) {
-	own, _, err := loadIdentity(s.dir, Address(s.dir), sweeps.RoleUser)
+	own, _, err := loadIdentity(s.dir, Address(s.dir), sweeps.RoleResearcher)
 	if err != nil || own == nil || s.Authority == nil || by.Address == generationOf(s.writer).Address || wire.FindIdentityFor(by.Address, []*wire.Identity{own}) < 0 {
 		return // the worker is refused in any case
 	}

@@ -67,7 +67,7 @@ func (c *Client) Role() sweeps.Role {
 	if c.identity == nil {
 		return ""
 	}
-	return c.identity.Role()
+	return c.identity.Role().Canonical()
 }
 
 func dial(addr string, opts ...grpc.DialOption) (*Client, error) {

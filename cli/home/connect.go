@@ -198,7 +198,7 @@ func (r Route) ConnectToHome(ctx context.Context, purpose Purpose, sweep ...stri
 			return nil, err
 		}
 		if addr != "" {
-			if c, err := r.dial(addr, sweeps.RoleUser); err == nil {
+			if c, err := r.dial(addr, sweeps.RoleResearcher); err == nil {
 				if answers, _ := c.Ping(ctx); answers {
 					return c, nil
 				}
@@ -218,7 +218,7 @@ func (r Route) ConnectToHome(ctx context.Context, purpose Purpose, sweep ...stri
 // Dial returns a client of the coordinator at an address, which may be on another machine. If this home has joined that
 // coordinator, the client is its member.
 func (r Route) Dial(addr string) (*Client, error) {
-	return r.dial(addr, sweeps.RoleUser, r.dialOptions()...)
+	return r.dial(addr, sweeps.RoleResearcher, r.dialOptions()...)
 }
 
 // DialAsWorker is Dial for a worker, which prefers the home's identity as a worker. The worker finds its coordinator again at a new
@@ -293,7 +293,7 @@ func (r Route) candidateAddresses(addr string, identity *wire.Identity) func() [
 
 // hasJoined reports whether the home has joined the coordinator with this fingerprint at an address.
 func (r Route) hasJoined(addr, fingerprint string) bool {
-	return slices.ContainsFunc([]sweeps.Role{sweeps.RoleWorker, sweeps.RoleUser}, func(role sweeps.Role) bool {
+	return slices.ContainsFunc([]sweeps.Role{sweeps.RoleWorker, sweeps.RoleResearcher}, func(role sweeps.Role) bool {
 		return slices.ContainsFunc(storedIdentities(r.Home, role), func(m storedIdentity) bool {
 			return m.file == identityFile(r.Home, addr, role) && m.Fingerprint() == fingerprint
 		})

@@ -148,7 +148,7 @@ func TestWorkersOfAHomeJoinOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	// A token of another role is refused, and does not keep the home from joining with the right one.
-	_, ofUser, _ := cl.CreateToken(t.Context(), sweeps.JoinToken{Role: sweeps.RoleUser}, time.Hour)
+	_, ofUser, _ := cl.CreateToken(t.Context(), sweeps.JoinToken{Role: sweeps.RoleResearcher}, time.Hour)
 	if _, _, err := (home.Route{Home: box}).JoinWithToken(t.Context(), s.Addr+"/"+ofUser, sweeps.RoleWorker, "box"); err == nil {
 		t.Error("a worker has joined with a user's token")
 	}

@@ -39,9 +39,9 @@ func accessDir(dir string) string { return filepath.Join(dir, "access") }
 // loadIdentity returns the home's identity for the coordinator at an address, and its file; nil if the home has not joined
 // that coordinator. A worker prefers its own identity, and everybody else prefers the user's.
 func loadIdentity(dir, addr string, role sweeps.Role) (_ *wire.Identity, path string, _ error) {
-	roles := []sweeps.Role{sweeps.RoleUser, sweeps.RoleWorker}
+	roles := []sweeps.Role{sweeps.RoleResearcher, sweeps.RoleWorker}
 	if role == sweeps.RoleWorker {
-		roles = []sweeps.Role{sweeps.RoleWorker, sweeps.RoleUser}
+		roles = []sweeps.Role{sweeps.RoleWorker, sweeps.RoleResearcher}
 	}
 	var candidateFiles []string
 	for _, role := range roles {

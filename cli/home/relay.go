@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"os"
+	"path/filepath"
 
 	"swath/coordinator/access"
 	"swath/internal/fileio"
@@ -95,7 +97,7 @@ func OwnDashboard(dir string) (*url.URL, *tls.Config, error) {
 			dashboard = &url.URL{Scheme: "https", Host: addr}
 		}
 	}
-	owner, _, _ := loadIdentity(dir, Address(dir), sweeps.RoleUser) // nil if the coordinator has no TLS
+	owner, _, _ := loadIdentity(dir, Address(dir), sweeps.RoleResearcher) // nil if the coordinator has no TLS
 	switch {
 	case dashboard.Scheme == "https" && owner != nil:
 		return dashboard, owner.DashboardTLS(), nil
@@ -106,8 +108,25 @@ func OwnDashboard(dir string) (*url.URL, *tls.Config, error) {
 		sweeps.ErrUnavailable, CoordinatorMachine(dir))
 }
 
-// IsDashboardElsewhere reports whether the home's dashboard accepts only connections from another machine.
+func dashboardKeyFile(dir string) string { return filepath.Join(dir, "page.key") }
+
+// SaveDashboardKey stores the secret with which the home's processes enter a dashboard behind a reverse proxy. An empty key removes it.
+func SaveDashboardKey(dir, key string) error {
+	if key == "" {
+		return os.RemoveAll(dashboardKeyFile(dir))
+	}
+	return fileio.ReplacePrivateDurably(dashboardKeyFile(dir), []byte(key+"\n"))
+}
+
+// DashboardKey returns the secret of [SaveDashboardKey]; empty if there is none.
+func DashboardKey(dir string) string { return readLine(dashboardKeyFile(dir)) }
+
+// IsDashboardElsewhere reports whether the home's dashboard is meant for another address: it is behind a reverse proxy, or accepts only
+// connections from another machine.
 func IsDashboardElsewhere(dir string) bool {
+	if DashboardKey(dir) != "" {
+		return true
+	}
 	page, err := url.Parse(DashboardAddress(dir))
 	if err != nil {
 		return false

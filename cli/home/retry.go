@@ -92,7 +92,7 @@ func (r Route) connectWithRetry(ctx context.Context, connect func() (*Client, er
 
 // dialWithRetry is Dial for commands: the client repeats calls that fail because the coordinator is unreachable.
 func (r Route) dialWithRetry(addr string) (*Client, error) {
-	return r.dial(addr, sweeps.RoleUser, append(r.dialOptions(), grpc.WithChainUnaryInterceptor(r.retryCall), grpc.WithChainStreamInterceptor(r.retryStream))...)
+	return r.dial(addr, sweeps.RoleResearcher, append(r.dialOptions(), grpc.WithChainUnaryInterceptor(r.retryCall), grpc.WithChainStreamInterceptor(r.retryStream))...)
 }
 
 func (r Route) retryCall(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, call grpc.UnaryInvoker, opts ...grpc.CallOption) (err error) {

@@ -268,7 +268,7 @@ func (a *Runner) runInProcess(ctx context.Context, j *Job) error {
 	j.target = target
 	if err == nil && hasTrials {
 		if path := "/sweep/" + url.PathEscape(target.Name); j.AsJSON {
-			j.dashboardURL = dashboard.Address(path)
+			j.dashboardURL = dashboard.AddressForJSON(path)
 		} else {
 			dashboard.PrintAddress(path)
 		}

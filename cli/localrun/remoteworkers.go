@@ -39,7 +39,7 @@ func (a *Runner) startCoordinator(log *slog.Logger, dormant func(*sweeps.Sweep) 
 	if err != nil || a.listen == "" {
 		return s, page, err
 	}
-	_, how, err := a.host.CreateWorkerInvitation(s)
+	_, how, err := a.host.CreateWorkerInvitation(s, a.PrivateStderr)
 	if err != nil {
 		return nil, nil, errors.Join(err, s.Stop())
 	}

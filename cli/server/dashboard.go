@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -34,7 +35,7 @@ var ErrNoDashboard = errors.New("swath ui cannot serve the dashboard with --http
 // AddDashboardFlag adds --http and --http-url, the addresses of the dashboard.
 func AddDashboardFlag(f *pflag.FlagSet) {
 	f.String("http", "", "serve the dashboard at `HOST:PORT`, or off (SWATH_HTTP; default "+DefaultDashboardAddress+", or any free port)")
-	f.String("http-url", "", "the `URL` at which a reverse proxy shows the dashboard; browsers need a key there (SWATH_HTTP_URL)")
+	f.String("http-url", "", "the `URL` at which a reverse proxy shows the dashboard; every request then needs a key (SWATH_HTTP_URL)")
 }
 
 // AddInsecureFlag adds --insecure, which disables TLS and authentication.
@@ -50,6 +51,7 @@ type Dashboard struct {
 	proxyURL           string            // as in --http-url
 	listener           net.Listener      // since Listen
 	publicURL          *url.URL          // since Listen; nil without a reverse proxy
+	homeKey            string            // since Listen; empty unless a reverse proxy makes every request need a key
 	idleHome           web.IdleHome      // nil if a coordinator runs in this process
 	url                string            // since buildServers, like the fields below
 	authority          *access.Authority // nil if there are no members
@@ -104,6 +106,9 @@ func (p *Dashboard) parseProxyURL(host string) error {
 		return fmt.Errorf("--http-url %s: expected an address such as https://hub.example/user/anna/proxy/7421", p.proxyURL)
 	}
 	p.publicURL = u
+	if !p.Insecure {
+		p.homeKey = rand.Text()
+	}
 	if !isLoopback(host) {
 		p.Note("note: the connection between the reverse proxy and the dashboard is not encrypted")
 	}
@@ -123,6 +128,9 @@ func (p *Dashboard) usesTLS() bool {
 
 // Serve serves the dashboard of a coordinator in this process, and returns its address.
 func (p *Dashboard) Serve(c *coordinator.Coordinator, members *access.Authority) string {
+	if err := home.SaveDashboardKey(p.Config.Home, p.homeKey); err != nil {
+		p.Warn("swath ui may be unable to open the dashboard: %v", err)
+	}
 	p.serve(c, members)
 	if p.ServesLoginNodes && !p.usesTLS() {
 		if err := p.serveLoginNodes(c, members); err != nil {
@@ -176,6 +184,9 @@ func (p *Dashboard) buildServers(members *access.Authority, open func(context.Co
 // start answers requests, encrypted if other machines can send them.
 func (p *Dashboard) start() {
 	p.http.Handler = web.StripPublicPrefix(p.publicURL, p.http.Handler)
+	if p.homeKey != "" {
+		p.http.Handler = web.IgnoreAccounts(p.homeKey, p.http.Handler)
+	}
 	serve := p.http.Serve
 	if p.usesTLS() {
 		serve = func(l net.Listener) error { return p.http.ServeTLS(l, "", "") }
@@ -189,17 +200,24 @@ func (p *Dashboard) start() {
 
 // PrintAddress prints the address of a page of the dashboard.
 func (p *Dashboard) PrintAddress(path string) {
-	if address := p.Address(path); address != "" {
+	if p == nil {
+		return
+	}
+	if address := p.address(path, p.PrivateStderr); address != "" {
 		p.Note("dashboard: %s", address)
 	}
 }
 
-// Address returns the address of a page of the dashboard; empty if there is none.
-func (p *Dashboard) Address(path string) string {
+// AddressForJSON returns the address of a page of the dashboard; empty if there is none.
+func (p *Dashboard) AddressForJSON(path string) string {
 	if p == nil {
 		return ""
 	}
-	key, err := p.createKeyFragment()
+	return p.address(path, true)
+}
+
+func (p *Dashboard) address(path string, isPrivate bool) string {
+	key, err := p.createKeyFragment(isPrivate)
 	if err != nil {
 		p.Warn("cannot create a token for the dashboard, so only browsers that are already authenticated can open it: %v", err)
 		return ""
@@ -235,12 +253,12 @@ func (p *Dashboard) baseURL() string {
 }
 
 // createKeyFragment returns the end of the dashboard's address: a token, with which a browser joins. It is empty if the dashboard knows its owner by
-// the account.
-func (p *Dashboard) createKeyFragment() (string, error) {
+// the account. isPrivate is as in printsTokens.
+func (p *Dashboard) createKeyFragment(isPrivate bool) (string, error) {
 	switch {
 	case p.authority == nil || (!p.RequiresAuthentication() && access.CanIdentifyAccounts(p.listener)):
 		return "", nil
-	case !p.PrintsTokens():
+	case !p.printsTokens(isPrivate):
 		return keyWithheld, nil
 	}
 	_, secret, err := p.authority.CreateToken(sweeps.JoinToken{Role: sweeps.RoleAdmin}, TokenLifetime)

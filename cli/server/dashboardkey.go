@@ -40,12 +40,17 @@ func DashboardKey(ctx context.Context, a *app.App, base string) (string, error) 
 	return TokenFragment + secret, nil
 }
 
-// DashboardLink returns the link to the dashboard at an address, for a command that prints it in passing.
+// DashboardLink returns the link to the dashboard at an address, for a command that prints it in passing, on standard error.
 func DashboardLink(ctx context.Context, a *app.App, base string) string {
-	if !needsKey(a, base) {
+	switch {
+	case a.Config.HTTPURL != "":
+		base = strings.TrimSuffix(a.Config.HTTPURL, "/")
+	case home.DashboardKey(a.Config.Home) != "": // a key would work only at the address of the reverse proxy
+		return base + keyWithheld
+	case !needsKey(a, base):
 		return base
 	}
-	if !logsToJournal() {
+	if a.PrivateStderr {
 		if key, err := DashboardKey(ctx, a, base); err == nil { // otherwise, swath ui reports the error
 			return base + "/" + key
 		}

@@ -43,7 +43,7 @@ func (a *Host) ServeOfflineDashboard(ctx context.Context, configFile string, sho
 	defer stop()
 	p.idleHome = idle
 	p.buildServers(members, records.Open)
-	key, err := p.createKeyFragment()
+	key, err := p.createKeyFragment(true) // the user asked for the key
 	if err != nil {
 		return err
 	}
@@ -76,6 +76,7 @@ func forwardIfCoordinatorRuns(dir string, records *web.Server) http.Handler {
 		proxy := newReverseProxy(to, http.DefaultTransport)
 		proxy.Rewrite = func(p *httputil.ProxyRequest) {
 			p.SetURL(to) // with its Host, because the coordinator may not know that of a reverse proxy
+			p.Out.Header.Set(web.HomeKeyHeader, home.DashboardKey(dir))
 			if p.In.Header.Get("Origin") == "http://"+p.In.Host {
 				p.Out.Header.Set("Origin", base)
 			}

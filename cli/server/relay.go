@@ -98,6 +98,7 @@ func forwardToOwnDashboard(dir string, w http.ResponseWriter, r *http.Request) {
 		web.WriteUnavailable(w, r, err)
 		return
 	}
+	r.Header.Set(web.HomeKeyHeader, home.DashboardKey(dir))
 	newReverseProxy(to, &http.Transport{TLSClientConfig: config, DisableKeepAlives: true}).ServeHTTP(w, r)
 }
 

@@ -19,11 +19,14 @@ var DefaultLease = coordinator.DefaultDispatch().Lease
 // TokenLifetime is the default lifetime of a token. It is short, because machines usually join at once.
 const TokenLifetime = 24 * time.Hour
 
-// PrintsTokens reports whether servers may print tokens when they start.
-func (a *Host) PrintsTokens() bool { return !a.HideTokens && !logsToJournal() }
+// printsTokens reports whether a server may print a token when it starts. isPrivate says that the token goes to a private stream, or to a
+// program that asked for JSON.
+func (a *Host) printsTokens(isPrivate bool) bool {
+	return isPrivate && !a.HideTokens && !logsToJournal()
+}
 
 // logsToJournal reports whether systemd records this process's output. Many users may be able to read the journal, so
-// tokens must not be printed.
+// it gets no token, not even inside JSON.
 func logsToJournal() bool {
 	_, inode, _ := strings.Cut(os.Getenv("JOURNAL_STREAM"), ":")
 	to, _ := os.Readlink("/proc/self/fd/2") // empty on other systems

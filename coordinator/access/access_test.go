@@ -88,14 +88,14 @@ func TestOnlySingleUseTokensAreDiscarded(t *testing.T) {
 func TestTokens(t *testing.T) {
 	dir, c := t.TempDir(), &clock{time.Now()}
 	a := open(t, dir, c)
-	twice, secret := create(t, a, sweeps.JoinToken{Role: sweeps.RoleUser, MaxUses: 2})
+	twice, secret := create(t, a, sweeps.JoinToken{Role: sweeps.RoleAdmin, MaxUses: 2})
 	join(t, a, secret, "anna")
 	a = open(t, dir, c) // uses are counted across restarts
 	join(t, a, secret, "ben")
 	_, err := a.Join(secret, "cleo", request(t))
 	refused(t, err, sweeps.ErrUnauthenticated, "used up")
 
-	_, other := create(t, a, sweeps.JoinToken{Role: sweeps.RoleUser})
+	_, other := create(t, a, sweeps.JoinToken{Role: sweeps.RoleAdmin})
 	_, err = a.Join("x"+other, "anna", request(t))
 	refused(t, err, sweeps.ErrUnauthenticated, "no such token")
 	_, err = a.Join(other, " ", request(t))
@@ -111,7 +111,7 @@ func TestTokens(t *testing.T) {
 	}
 	_, _, err = a.Revoke(twice.ID + "0")
 	refused(t, err, sweeps.ErrNotFound, "token ls")
-	for _, bad := range []sweeps.JoinToken{{Role: "root"}, {Role: sweeps.RoleOwner}, {Role: sweeps.RoleUser, MaxUses: -1}} {
+	for _, bad := range []sweeps.JoinToken{{Role: "root"}, {Role: sweeps.RoleOwner}, {Role: sweeps.RoleAdmin, MaxUses: -1}} {
 		if _, _, err := a.CreateToken(bad, time.Hour); !errors.Is(err, sweeps.ErrInvalid) {
 			t.Errorf("%+v: %v", bad, err)
 		}
@@ -204,10 +204,10 @@ func TestDamagedFiles(t *testing.T) {
 // A revoked user cannot rejoin with a token they hold. Tokens of machines and other users stay valid.
 func TestRevokedUsersCannotRejoin(t *testing.T) {
 	a := open(t, t.TempDir(), &clock{time.Now()})
-	_, came := create(t, a, sweeps.JoinToken{Role: sweeps.RoleUser})
+	_, came := create(t, a, sweeps.JoinToken{Role: sweeps.RoleAdmin})
 	_, unused := create(t, a, sweeps.JoinToken{Role: sweeps.RoleViewer, Name: "carl"})
 	_, machines := create(t, a, sweeps.JoinToken{Role: sweeps.RoleWorker})
-	_, others := create(t, a, sweeps.JoinToken{Role: sweeps.RoleUser})
+	_, others := create(t, a, sweeps.JoinToken{Role: sweeps.RoleAdmin})
 	carl := join(t, a, came, "carl").Subject.SerialNumber
 	_, made := create(t, a, sweeps.JoinToken{Role: sweeps.RoleWorker, CreatedBy: carl})
 	join(t, a, machines, "box")
@@ -238,8 +238,8 @@ func TestRevokedUsersCannotRejoin(t *testing.T) {
 // Users who choose their own names get unique names.
 func TestBrowsersAreDifferentUsers(t *testing.T) {
 	a := open(t, t.TempDir(), &clock{time.Now()})
-	_, shared := create(t, a, sweeps.JoinToken{Role: sweeps.RoleUser})
-	_, bens := create(t, a, sweeps.JoinToken{Role: sweeps.RoleUser, Name: "ben"})
+	_, shared := create(t, a, sweeps.JoinToken{Role: sweeps.RoleAdmin})
+	_, bens := create(t, a, sweeps.JoinToken{Role: sweeps.RoleAdmin, Name: "ben"})
 	join(t, a, bens, "")
 	for _, x := range []struct{ secret, says, is string }{
 		{shared, "browser", "browser"}, {shared, "browser", "browser-2"}, {shared, "browser", "browser-3"}, {shared, "ben", "ben-2"}, {bens, "browser", "ben"},
@@ -254,7 +254,7 @@ func TestBrowsersAreDifferentUsers(t *testing.T) {
 func TestRevocationsOutliveAWrongClock(t *testing.T) {
 	dir, c := t.TempDir(), &clock{time.Now()}
 	a := open(t, dir, c)
-	_, secret := create(t, a, sweeps.JoinToken{Role: sweeps.RoleUser})
+	_, secret := create(t, a, sweeps.JoinToken{Role: sweeps.RoleAdmin})
 	cert := join(t, a, secret, "anna")
 	if _, _, err := a.Revoke("anna"); err != nil {
 		t.Fatal(err)
@@ -262,4 +262,44 @@ func TestRevocationsOutliveAWrongClock(t *testing.T) {
 	open(t, dir, &clock{c.Add(300 * 24 * time.Hour)})
 	_, err := open(t, dir, c).AuthenticateCertificate([]*x509.Certificate{cert})
 	refused(t, err, sweeps.ErrUnauthenticated, "revoked")
+}
+
+// Earlier releases wrote the role user into tokens, records and certificates, and did not add a suffix to its names.
+func TestUserIsAnotherNameOfResearcher(t *testing.T) {
+	dir, c := t.TempDir(), &clock{time.Now()}
+	a := open(t, dir, c)
+	stored, secret := create(t, a, sweeps.JoinToken{Role: "user"})
+	if stored.Role != sweeps.RoleResearcher {
+		t.Errorf("a new token has the role %s", stored.Role)
+	}
+	old := *a.tokens.byID[stored.ID]
+	old.Role = "user"
+	if err := a.tokens.put(old.ID, &old); err != nil {
+		t.Fatal(err)
+	}
+	csr, err := parseCertificateRequest(request(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	der, err := a.issueCertificate(member{Member: sweeps.Member{ID: "m-01", Name: "anna@laptop", Role: "user"}}, csr, time.Hour)
+	if err != nil {
+		t.Fatal(err)
+	}
+	cert, err := x509.ParseCertificate(der)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, source := range []string{"record", "certificate"} {
+		a = open(t, dir, c)
+		if m, err := a.AuthenticateCertificate([]*x509.Certificate{cert}); err != nil || m.Name != "anna@laptop" || m.Role != sweeps.RoleResearcher {
+			t.Errorf("by its %s, the member is %+v, %v", source, m, err)
+		}
+		if err := a.members.remove("m-01"); err != nil { // as in a backup that is older than the member
+			t.Fatal(err)
+		}
+	}
+	m, err := a.AuthenticateCertificate([]*x509.Certificate{join(t, a, secret, "anna@laptop")})
+	if err != nil || m.Name == "anna@laptop" || m.Role != sweeps.RoleResearcher {
+		t.Errorf("a stored token gives %+v, %v; want a researcher who is another owner", m, err)
+	}
 }

@@ -176,7 +176,7 @@ func (a *Authority) restoreMember(cert *x509.Certificate) (*member, error) {
 	if !isValidMemberID(s.SerialNumber) || len(s.OrganizationalUnit) != 1 {
 		return nil, fmt.Errorf("%w: the certificate of %q does not identify a client", sweeps.ErrUnauthenticated, s.CommonName)
 	}
-	m := &member{Member: sweeps.Member{ID: s.SerialNumber, Name: s.CommonName, Role: sweeps.Role(s.OrganizationalUnit[0]), JoinedAt: cert.NotBefore.Add(clockSkew), Expires: cert.NotAfter}}
+	m := &member{Member: sweeps.Member{ID: s.SerialNumber, Name: s.CommonName, Role: sweeps.Role(s.OrganizationalUnit[0]).Canonical(), JoinedAt: cert.NotBefore.Add(clockSkew), Expires: cert.NotAfter}}
 	return m, a.members.put(m.ID, m)
 }
 

@@ -23,9 +23,10 @@ type token struct {
 // CreateToken creates a token for a role, valid for a time. It returns the text that members join with. The text is not
 // stored.
 func (a *Authority) CreateToken(t sweeps.JoinToken, life time.Duration) (sweeps.JoinToken, string, error) {
+	t.Role = t.Role.Canonical()
 	switch {
 	case !slices.Contains(sweeps.JoinRoles, t.Role):
-		return t, "", fmt.Errorf("%w: unknown role %q: expected worker, viewer, researcher, user or admin", sweeps.ErrInvalid, t.Role)
+		return t, "", fmt.Errorf("%w: unknown role %q: expected worker, viewer, researcher or admin", sweeps.ErrInvalid, t.Role)
 	case life <= 0:
 		return t, "", fmt.Errorf("%w: the lifetime of a token must be more than 0, not %v", sweeps.ErrInvalid, life)
 	case t.MaxUses < 0:
@@ -62,7 +63,7 @@ func (a *Authority) findValidToken(secret string) (token, error) {
 		return t, fmt.Errorf("%w: the coordinator has no such token, or it was revoked\nhint: for a new token, %s", sweeps.ErrUnauthenticated, rejoinHint)
 	case !a.now().Before(t.Expires):
 		return t, fmt.Errorf("%w: the token %s expired on %s\nhint: %s", sweeps.ErrUnauthenticated, t.ID, t.Expires.Format(time.DateTime+" MST"), remedy)
-	case t.MaxUses > 0 && t.UseCount >= t.MaxUses:
+	case t.IsUsedUp():
 		return t, fmt.Errorf("%w: the token %s is used up (its limit was %d)\nhint: %s", sweeps.ErrUnauthenticated, t.ID, t.MaxUses, remedy)
 	}
 	return t, nil

@@ -117,7 +117,7 @@ func rolesOf(r sweeps.Role) Roles {
 	switch r {
 	case sweeps.RoleViewer:
 		return Viewer
-	case sweeps.RoleResearcher, sweeps.RoleUser: // the coordinator decides whose sweeps they change
+	case sweeps.RoleResearcher: // the coordinator decides whose sweeps they change
 		return User
 	case sweeps.RoleAdmin:
 		return Admin

@@ -93,7 +93,7 @@ func TestClocksDiffer(t *testing.T) {
 	dir := t.TempDir()
 	a := authority(t, dir, time.Now)
 	_, addr := served(t, Options{Access: a})
-	member := joined(t, addr, a, sweeps.RoleUser)
+	member := joined(t, addr, a, sweeps.RoleResearcher)
 	ahead := authority(t, dir, func() time.Time { return time.Now().Add(3 * time.Hour) })
 	_, addr = served(t, Options{Access: ahead})
 	c, err := wire.DialAs(member, addr, grpc.WithNoProxy())
@@ -159,7 +159,7 @@ func TestEveryMethodRefuses(t *testing.T) {
 		"revoked":             {append(plain, wire.WithIdentity(revoked)), Unenrolled, codes.Unauthenticated, "revoked"},
 		"another authority's": {append(plain, presenting(foreign, ca)), Unenrolled, codes.Unauthenticated, "from another coordinator"},
 		"a viewer":            {append(plain, wire.WithIdentity(joined(t, addr, a, sweeps.RoleViewer))), Unenrolled | Viewer, codes.PermissionDenied, "joined as viewer"},
-		"a user":              {append(plain, wire.WithIdentity(joined(t, addr, a, sweeps.RoleUser))), Unenrolled | User, codes.PermissionDenied, "joined as user"},
+		"a user":              {append(plain, wire.WithIdentity(joined(t, addr, a, sweeps.RoleResearcher))), Unenrolled | User, codes.PermissionDenied, "joined as researcher"},
 		"an admin":            {append(plain, wire.WithIdentity(joined(t, addr, a, sweeps.RoleAdmin))), Unenrolled | Admin, codes.PermissionDenied, "joined as admin"},
 		"a worker":            {append(plain, wire.WithIdentity(joined(t, addr, a, sweeps.RoleWorker))), Unenrolled | Worker, codes.PermissionDenied, "joined as worker"},
 	} {

@@ -17,7 +17,7 @@ import (
 func TestClientsSendTheDialedName(t *testing.T) {
 	a := authority(t, t.TempDir(), time.Now)
 	_, direct := served(t, Options{Access: a})
-	member := joined(t, direct, a, sweeps.RoleUser)
+	member := joined(t, direct, a, sweeps.RoleResearcher)
 
 	names := make(chan string, 100)
 	config := a.ServerTLS()

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"context"
 	"crypto/subtle"
 	"io/fs"
 	"net"
@@ -11,7 +12,22 @@ import (
 	"swath/sweeps"
 )
 
-// This file is for proxies in front of a dashboard on another machine.
+// This file is for proxies in front of a dashboard.
+
+// HomeKeyHeader has a secret from the coordinator's home. With it, swath's own proxies pass on the requests of a user whom they have
+// authenticated.
+const HomeKeyHeader = "Swath-Home-Key"
+
+// IgnoreAccounts keeps the account behind a connection from giving access, unless the request has homeKey. A reverse proxy may run in the
+// owner's account and replace the Host header, and then nothing else tells its requests from the owner's.
+func IgnoreAccounts(homeKey string, next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if subtle.ConstantTimeCompare([]byte(r.Header.Get(HomeKeyHeader)), []byte(homeKey)) != 1 {
+			r = r.WithContext(context.WithValue(r.Context(), accountKey{}, nil))
+		}
+		next.ServeHTTP(w, r)
+	})
+}
 
 // RequireKey passes on only the requests of browsers that have logged in with the key, and those for the files of the login page. addr is
 // the address of the listener.

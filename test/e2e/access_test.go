@@ -40,13 +40,13 @@ func TestJoin(t *testing.T) {
 		return w
 	}
 	w := worker()
-	harness.RunInProcess(t, "login", harness.CreateToken(t, home, addr, "--role", "user", "--name", "anna"), "--home", userHome).Want(t, 0).WantStdout(t, "anna is a user")
+	harness.RunInProcess(t, "login", harness.CreateToken(t, home, addr, "--role", "user", "--name", "anna"), "--home", userHome).Want(t, 0).WantStdout(t, "anna is a researcher")
 	harness.RunInProcess(t, "login", harness.CreateToken(t, home, addr, "--role", "viewer"), "--home", guest).Want(t, 0).WantStdout(t, "is a viewer")
 	harness.RunInProcess(t, "submit", file, "--home", guest).Want(t, 2).WantStderr(t, "joined as viewer")
 	harness.RunInProcess(t, "submit", file, "--home", userHome).Want(t, 0)
 	harness.RunInProcess(t, "watch", "joined", "--home", guest).Want(t, 0).WantStdout(t, "2 trials: 2 finished")
 	harness.RunInProcess(t, "status", "joined", "--home", home).Want(t, 0).WantStdout(t, "anna")
-	harness.RunInProcess(t, "token", "ls", "--home", userHome).Want(t, 2).WantStderr(t, "joined as user")
+	harness.RunInProcess(t, "token", "ls", "--home", userHome).Want(t, 2).WantStderr(t, "joined as researcher")
 
 	harness.RunInProcess(t, "worker", "--join", addr+"/"+secret, "--home", t.TempDir(), "--name", "spare", "--idle-exit", "1ms").Want(t, 0)
 	harness.RunInProcess(t, "token", "revoke", "spare", "--home", home).Want(t, 0).WantStdout(t, "worker spare").WantStderr(t, "can join again with the token "+tokenID(t, home))
@@ -93,6 +93,9 @@ func TestJoin(t *testing.T) {
 	}
 }
 
+// tokenPattern matches a token, or the key of a dashboard.
+var tokenPattern = regexp.MustCompile(`[a-z2-7]{32}\.[a-z2-7]{32}`)
+
 // tokenID is the id of the token with which workers joined first.
 func tokenID(t *testing.T, home string) string {
 	t.Helper()
@@ -109,11 +112,16 @@ func TestRestoredMembers(t *testing.T) {
 	t.Parallel()
 	home, userHome, restored, file := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "home"), filepath.Join(t.TempDir(), "b.tar")
 	c, addr, _ := harness.StartTLSCoordinator(t, home)
-	harness.RunInProcess(t, "login", harness.CreateToken(t, home, addr, "--role", "admin"), "--home", userHome).Want(t, 0)
+	harness.RunInProcess(t, "login", harness.CreateToken(t, home, addr, "--role", "admin", "--name", "anna", "--uses", "1"), "--home", userHome).Want(t, 0)
+	harness.RunInProcess(t, "login", harness.CreateToken(t, home, addr, "--role", "viewer", "--name", "ben"), "--home", t.TempDir()).Want(t, 0)
+	harness.RunInProcess(t, "token", "revoke", "ben", "--home", home).Want(t, 0)
 	harness.RunInProcess(t, "backup", file, "--home", userHome).Want(t, 0)
 	harness.RunInProcess(t, "log", "--home", home).Want(t, 0).WantStdout(t, "backup")
 	c.Stop().Want(t, 0)
-	harness.RunInProcess(t, "restore", file, "--home", restored).Want(t, 0).WantStderr(t, "that were revoked after 20", "swath token ls")
+	o := harness.RunInProcess(t, "restore", file, "--home", restored).Want(t, 0).WantStderr(t, "revoked after 20", "swath token ls")
+	if !regexp.MustCompile(`: admin anna, token t-\w+ for a worker, clients that joined`).MatchString(o.Err) {
+		t.Errorf("the restore does not list exactly the clients and tokens that work:\n%s", o.Err)
+	}
 	harness.Start(t, "coordinator", "--home", restored, "--listen", "0.0.0.0:"+addr[strings.LastIndex(addr, ":")+1:]).AwaitStdout("coordinator ready")
 	harness.RunInProcess(t, "ls", "--home", userHome).Want(t, 0).WantStderr(t, "no sweeps")
 }

@@ -17,7 +17,7 @@ func TestAdvertise(t *testing.T) {
 		harness.RunInProcess(t, "coordinator", "--home", home, "--advertise", bad).Want(t, 2).WantStderr(t, "--advertise "+bad+": expected")
 	}
 	const name = "swath.invalid:443" // nothing dials it
-	c := harness.Start(t, "coordinator", "--home", home, "--listen", "127.0.0.1:0", "--http", "0.0.0.0:0", "--advertise", name, "--hide-tokens")
+	c := harness.StartPrivately(t, "coordinator", "--home", home, "--listen", "127.0.0.1:0", "--http", "0.0.0.0:0", "--advertise", name, "--hide-tokens")
 	_, port, err := net.SplitHostPort(c.AwaitStdout(`coordinator ready at (\S+)`))
 	if err != nil {
 		t.Fatal(err)
@@ -27,7 +27,7 @@ func TestAdvertise(t *testing.T) {
 		harness.RunInProcess(t, append([]string{"token", "create"}, route...)...).Want(t, 0).WantStdout(t, "--join "+name+"/")
 		harness.RunInProcess(t, append([]string{"launch", "kubernetes", "--image", "train:1", "--dry-run"}, route...)...).Want(t, 0).WantStdout(t, `"`+name+`"`)
 	}
-	if log := c.Stop().Transcript(); strings.Contains(log, "--join") || strings.Contains(log, "#key=") {
+	if log := c.Stop().WantStdout(t, "--join "+name+"/TOKEN").Transcript(); tokenPattern.MatchString(log) {
 		t.Errorf("the log has a token:\n%s", log)
 	}
 
@@ -45,9 +45,9 @@ func TestLoginWithUsedToken(t *testing.T) {
 	t.Parallel()
 	home, anna := t.TempDir(), t.TempDir()
 	_, addr, _ := harness.StartTLSCoordinator(t, home)
-	token := harness.CreateToken(t, home, addr, "--role", "user", "--name", "anna", "--uses", "1")
+	token := harness.CreateToken(t, home, addr, "--role", "researcher", "--name", "anna", "--uses", "1")
 	harness.RunInProcess(t, "login", token, "--home", anna).Want(t, 0)
-	harness.RunInProcess(t, "login", token, "--home", anna).Want(t, 0).WantStdout(t, "anna is a user").WantStderr(t, "the existing login is kept")
+	harness.RunInProcess(t, "login", token, "--home", anna).Want(t, 0).WantStdout(t, "anna is a researcher").WantStderr(t, "the existing login is kept")
 	rejected := func(home string) {
 		t.Helper()
 		if o := harness.RunInProcess(t, "login", token, "--home", home); o.Code == 0 || !strings.Contains(o.Err, "for a new token") {

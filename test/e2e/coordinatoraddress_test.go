@@ -116,14 +116,14 @@ func TestCoordinatorTellsSystemd(t *testing.T) {
 	t.Cleanup(func() { _ = l.Close() })
 	home := t.TempDir()
 	args := []string{"coordinator", "--home", home, "--listen", "0.0.0.0:0", "--http", "0.0.0.0:0"}
-	c := harness.StartCommand(t, exec.Command("env", append([]string{"NOTIFY_SOCKET=" + socket, harness.TestBinary(t)}, args...)...), args)
+	c := harness.StartCommandPrivately(t, exec.Command("env", append([]string{"NOTIFY_SOCKET=" + socket, harness.TestBinary(t)}, args...)...), args)
 	message := make([]byte, 100)
 	n, _, err := l.ReadFrom(message)
 	if err != nil || string(message[:n]) != "READY=1" {
 		t.Errorf("systemd was told %q, %v", message[:n], err)
 	}
 	testutil.WaitUntil(t, "the addresses", func() bool {
-		return strings.Contains(c.Stderr(), "https://") && strings.Contains(c.Stdout()+c.Stderr(), "`swath token create`")
+		return strings.Contains(c.Stderr(), "https://") && strings.Contains(c.Stdout()+c.Stderr(), "`swath token create --home ")
 	})
 	if said := c.Stdout() + c.Stderr(); regexp.MustCompile(`[a-z2-7]{32}`).MatchString(said) {
 		t.Errorf("the journal has a token:\n%s", said)

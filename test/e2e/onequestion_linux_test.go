@@ -32,7 +32,7 @@ func newGroup(t *testing.T, role string) func(user, line string) []string {
 
 // A command asks once about all of its sweeps, and changes none if the answer is no.
 func TestOneQuestionNamesEverySweep(t *testing.T) {
-	as := newGroup(t, "user")
+	as := newGroup(t, "admin")
 	do := func(line string) harness.Outcome { return harness.RunInProcess(t, as("anna", line)...) }
 	answering := func(answer, line string) (code int, shown string) {
 		keyboard, terminal := harness.OpenTerminal(t)
@@ -62,7 +62,7 @@ func TestOneQuestionNamesEverySweep(t *testing.T) {
 
 func TestSelectingSweepsByUser(t *testing.T) {
 	t.Parallel()
-	as := newGroup(t, "user")
+	as := newGroup(t, "admin")
 	do := func(line string) harness.Outcome { return harness.RunInProcess(t, as("anna", line)...) }
 	do("cancel * --yes --by=").Want(t, 2).WantStderr(t, "--by needs")
 	do("cancel a1 b1 --by anna").Want(t, 2).WantStderr(t, "no sweep of anna matches b1")

@@ -129,7 +129,7 @@ func TestCtrlCDetachesFromALastingCoordinator(t *testing.T) {
 func TestWorkersJoinARunThatListens(t *testing.T) {
 	t.Parallel()
 	p := harness.NewProject(t, "requires: labels.site == \"lab\"\n")
-	run := harness.Start(t, "run", p.File, "--home", t.TempDir(), "--listen", "0.0.0.0:0")
+	run := harness.StartPrivately(t, "run", p.File, "--home", t.TempDir(), "--listen", "0.0.0.0:0")
 	testutil.WaitUntil(t, "the upload", func() bool { return strings.Contains(run.Stderr(), "under `env`") })
 	join := regexp.MustCompile(`--join \S*(:\d+/\S+)`).FindStringSubmatch(run.Stderr())
 	if join == nil {

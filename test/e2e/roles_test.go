@@ -19,7 +19,7 @@ func TestRoles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, table, ok := strings.Cut(string(manual), "| Commands | viewer | researcher | user | admin |\n|---|---|---|---|---|\n")
+	_, table, ok := strings.Cut(string(manual), "| Commands | viewer | researcher | admin |\n|---|---|---|---|\n")
 	if table, _, _ = strings.Cut(table, "\n\n"); !ok || table == "" {
 		t.Fatal("the manual has no table of the roles")
 	}
@@ -35,7 +35,7 @@ func TestRoles(t *testing.T) {
 		"clean": "SWEEP --checkpoints",
 		"drain": "box", "token": "ls", "backup": filepath.Join(dir, "SWEEP.tar"),
 	}
-	for i, role := range []string{"viewer", "researcher", "user", "admin"} {
+	for i, role := range []string{"viewer", "researcher", "admin"} {
 		member, sweep := t.TempDir(), "of-"+role
 		harness.RunInProcess(t, "login", harness.CreateToken(t, home, addr, "--role", role, "--name", role), "--home", member).Want(t, 0)
 		harness.RunInProcess(t, "submit", file, "--name", sweep, "--home", home).Want(t, 0)

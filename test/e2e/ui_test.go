@@ -163,7 +163,7 @@ func TestPageAddress(t *testing.T) {
 func TestPageForMembers(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	c := harness.Start(t, "coordinator", "--home", home, "--listen", "127.0.0.1:0", "--http", "0.0.0.0:0")
+	c := harness.StartPrivately(t, "coordinator", "--home", home, "--listen", "127.0.0.1:0", "--http", "0.0.0.0:0")
 	links := regexp.MustCompile(`https://\S+`)
 	testutil.WaitUntil(t, "the dashboard's address", func() bool { return links.MatchString(c.Stderr()) })
 	link := links.FindString(c.Stderr())

@@ -11,7 +11,7 @@ import (
 // StartTLSCoordinator starts a coordinator that other machines could reach. The machines of the test reach it through loopback.
 func StartTLSCoordinator(t *testing.T, home string, more ...string) (p *Process, addr, token string) {
 	t.Helper()
-	p = Start(t, append([]string{"coordinator", "--home", home, "--listen", strings.Replace(ReserveAddress(t), "127.0.0.1", "0.0.0.0", 1)}, more...)...)
+	p = StartPrivately(t, append([]string{"coordinator", "--home", home, "--listen", strings.Replace(ReserveAddress(t), "127.0.0.1", "0.0.0.0", 1)}, more...)...)
 	_, port, err := net.SplitHostPort(p.AwaitStdout(`coordinator ready at (\S+)`))
 	if err != nil {
 		t.Fatal(err)

@@ -27,6 +27,8 @@ type Process struct {
 	mu       sync.Mutex
 	out, err bytes.Buffer
 
+	outFile, errFile string // in place of the buffers, after StartPrivately
+
 	outputCopiers sync.WaitGroup
 	Done          chan struct{}
 }
@@ -41,9 +43,38 @@ func Start(t *testing.T, args ...string) *Process {
 func StartCommand(t *testing.T, cmd *exec.Cmd, args []string) *Process {
 	t.Helper()
 	p := &Process{t: t, Args: args, Cmd: cmd, Done: make(chan struct{})}
-	p.Cmd.Env = append(os.Environ(), AsProgram+"=1")
 	p.captureOutput(p.Cmd.StdoutPipe, &p.out)
 	p.captureOutput(p.Cmd.StderrPipe, &p.err)
+	return p.start()
+}
+
+// StartPrivately is Start with output to files that only their owner can read. swath prints its tokens there, as on a terminal.
+func StartPrivately(t *testing.T, args ...string) *Process {
+	t.Helper()
+	return StartCommandPrivately(t, exec.Command(TestBinary(t), args...), args)
+}
+
+// StartCommandPrivately is to StartCommand what StartPrivately is to Start.
+func StartCommandPrivately(t *testing.T, cmd *exec.Cmd, args []string) *Process {
+	t.Helper()
+	create := func() *os.File {
+		f, err := os.CreateTemp(t.TempDir(), "log")
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = f.Close() })
+		return f
+	}
+	out, err := create(), create()
+	cmd.Stdout, cmd.Stderr = out, err
+	p := &Process{t: t, Args: args, Cmd: cmd, Done: make(chan struct{}), outFile: out.Name(), errFile: err.Name()}
+	return p.start()
+}
+
+func (p *Process) start() *Process {
+	t := p.t
+	t.Helper()
+	p.Cmd.Env = append(os.Environ(), AsProgram+"=1")
 	if err := p.Cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -79,17 +110,19 @@ func (p *Process) captureOutput(open func() (io.ReadCloser, error), into *bytes.
 }
 
 // Stdout returns what the process has written to standard output so far.
-func (p *Process) Stdout() string {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.out.String()
-}
+func (p *Process) Stdout() string { return p.output(&p.out, p.outFile) }
 
 // Stderr returns what the process has written to standard error so far.
-func (p *Process) Stderr() string {
+func (p *Process) Stderr() string { return p.output(&p.err, p.errFile) }
+
+func (p *Process) output(captured *bytes.Buffer, file string) string {
+	if file != "" {
+		text, _ := os.ReadFile(file) // it is gone once the test has ended
+		return string(text[:bytes.LastIndexByte(text, '\n')+1])
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.err.String()
+	return captured.String()
 }
 
 // AwaitStdout waits until standard output matches, and returns the last group, or the whole match if there is none.

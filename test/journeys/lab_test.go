@@ -164,7 +164,11 @@ func (m *machine) command(line string) *exec.Cmd {
 // start runs a command line as if in another terminal.
 func (m *machine) start(line string) *harness.Process {
 	m.t.Helper()
-	p := harness.StartCommand(m.t, m.command(line), []string{"on " + m.name + ": " + line})
+	start := harness.StartCommand
+	if strings.HasPrefix(line, "swath coordinator") { // it prints no token to a pipe
+		start = harness.StartCommandPrivately
+	}
+	p := start(m.t, m.command(line), []string{"on " + m.name + ": " + line})
 	m.t.Cleanup(m.powerOff) // before the harness waits for the process
 	return p
 }

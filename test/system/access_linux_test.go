@@ -296,7 +296,7 @@ func TestAccessWithoutAccounts(t *testing.T) {
 	args := []string{"run", file, "--home", home, "--http", "127.0.0.1:0", "--gpus", "none"}
 	cmd := exec.Command("unshare", append([]string{"--user", harness.TestBinary(t)}, args...)...)
 	cmd.Dir = dir
-	run := harness.StartCommand(t, cmd, args)
+	run := harness.StartCommandPrivately(t, cmd, args)
 	testutil.WaitUntil(t, "the trial to run", func() bool {
 		return strings.Contains(harness.RunInProcess(t, "status", "hers", "--home", home, "--json").Out, `"running":1`)
 	})

@@ -53,7 +53,7 @@ func TestLab(t *testing.T) {
 	laptop := map[string]string{}
 	for _, name := range []string{"anna", "ben", "cleo", "dan", "eve"} {
 		laptop[name] = t.TempDir()
-		harness.RunInProcess(t, "login", harness.CreateToken(t, lab, addr, "--role", "user", "--name", name, "--uses", "1"), "--home", laptop[name]).Want(t, 0)
+		harness.RunInProcess(t, "login", harness.CreateToken(t, lab, addr, "--role", "researcher", "--name", name, "--uses", "1"), "--home", laptop[name]).Want(t, 0)
 	}
 	as := func(user string, args ...string) harness.Outcome {
 		return b.swath(append(args, "--home", laptop[user])...)
@@ -73,7 +73,7 @@ func TestLab(t *testing.T) {
 	as("ben", "cancel", "lr").Want(t, 2).WantStderr(t, "belongs to anna")
 	as("cleo", "rerun", "lr", "--failed").Want(t, 2).WantStderr(t, "belongs to anna")
 	as("cleo", "rm", "lr").Want(t, 2)
-	as("cleo", "drain", "box").Want(t, 2).WantStderr(t, "joined as user")
+	as("cleo", "drain", "box").Want(t, 2).WantStderr(t, "joined as researcher")
 
 	// Cleo is on a login node, where a coordinator of somebody else has the default address.
 	node := `ip link set lo up

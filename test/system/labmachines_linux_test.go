@@ -53,7 +53,7 @@ func labMachines(t *testing.T, lab, addr string, as func(user string, args ...st
 	w := service.start("worker", "--join", harness.CreateToken(t, lab, addr, "--name", "service"), "--home", service.dir, "--label", "kind=service", "--gpus", "none", "--grace", "1s")
 	w.AwaitStdout("worker .* ready")
 	home := filepath.Join(anna.dir, "home")
-	anna.swath("login", harness.CreateToken(t, lab, addr, "--role", "user", "--name", "anna-too", "--uses", "1"), "--home", home).Want(t, 0)
+	anna.swath("login", harness.CreateToken(t, lab, addr, "--role", "researcher", "--name", "anna-too", "--uses", "1"), "--home", home).Want(t, 0)
 	args := []string{"submit", "beside.yaml", "--home", home}
 	submit := exec.Command("env", append([]string{"VIRTUAL_ENV=" + env, "PATH=" + filepath.Join(env, "bin") + ":/usr/bin:/bin", "HOME=" + anna.dir, anna.self}, args...)...)
 	submit.Dir, submit.SysProcAttr = anna.dir, anna.credential()

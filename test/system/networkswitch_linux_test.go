@@ -243,7 +243,7 @@ func (n *network) set(machine string, w weather) {
 func (n *network) start(machine string, args ...string) *harness.Process {
 	n.t.Helper()
 	in := append([]string{"netns", "exec", n.ns(machine), harness.TestBinary(n.t)}, args...)
-	return harness.StartCommand(n.t, exec.Command("ip", in...), args)
+	return harness.StartCommandPrivately(n.t, exec.Command("ip", in...), args)
 }
 
 // run runs a command on a machine and waits for it to exit.

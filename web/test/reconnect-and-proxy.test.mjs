@@ -170,7 +170,8 @@ for (const strips of [true, false]) {
       '--http-url',
       base,
     ])
-    const printed = await server.waitForOutput(/dashboard: (http:\S+)\s/)
+    assert.equal(await server.waitForOutput(/dashboard: (http:\S+)\s/), base) // a pipe gets no key
+    const printed = runSwath(['ui', '--no-browser', ...home, '--http-url', base]).trim()
     const behind = new URL(readFileSync(join(dir, 'home', 'page.addr'), 'utf8')).port
     assert.ok(printed.startsWith(`${base}/#key=`), printed)
 

@@ -56,7 +56,7 @@ test('pages name users once there are several, and a researcher can change only 
   await anna.locator('.sweeps .state.finished').waitFor()
   assert.equal(await anna.locator('.owner, .user, .users').count(), 0)
 
-  const ben = await logIn(t, 'ben', 'user')
+  const ben = await logIn(t, 'ben', 'admin')
   const long = 'a-sweep-with-a-name-that-is-long-enough-to-widen-the-table'
   await submit(ben, long, `echo acc=0.25; while [ ! -e ${hold} ]; do sleep 0.1; done`)
   await anna.locator('.workers .users', { hasText: 'ben 1 trial' }).waitFor()
