@@ -67,7 +67,7 @@ func (a *Host) proxyAsMember(ctx context.Context, cl *home.Client, address strin
 	defer p.Close()
 	mux := http.NewServeMux()
 	mux.Handle("/", newReverseProxy(to, &http.Transport{TLSClientConfig: cl.DashboardTLSConfig()}))
-	mux.HandleFunc("/api/logout", func(w http.ResponseWriter, r *http.Request) { // it would revoke the command line's certificate
+	mux.HandleFunc("DELETE /api/login", func(w http.ResponseWriter, r *http.Request) { // it would revoke the command line's certificate
 		web.WriteUnavailable(w, r, errors.New("this page uses the login of `swath ui`\nhint: stop that command with Ctrl-C"))
 	})
 	p.serveProxy(ctx, address, mux, show)

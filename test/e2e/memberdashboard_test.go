@@ -46,8 +46,9 @@ func TestMemberDashboardKeepsRole(t *testing.T) {
 	request("GET", "/api/home", 401)
 	request("POST", "/api/login", 200)
 	request("POST", "/api/sweeps/a/pause", 403)
-	request("POST", "/api/logout", 503)
+	request("DELETE", "/api/login", 503)
 	request("GET", "/api/home", 200)
+	harness.RunInProcess(t, "ls", "--home", laptop, "--coordinator", addr).Want(t, 0)
 	harness.RunInProcess(t, "token", "revoke", "anna", "--home", server).Want(t, 0)
 	request("GET", "/api/home", 401)
 }
