@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"crypto/rand"
 	"crypto/sha256"
 	"crypto/subtle"
@@ -23,12 +24,9 @@ import (
 func (a *Authority) LogInBrowser(secret, name string) (_ sweeps.Member, cookie string, _ error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	t, err := a.findValidToken(secret)
+	t, err := a.findUserToken(secret)
 	if err != nil {
 		return sweeps.Member{}, "", err
-	}
-	if t.Role == sweeps.RoleWorker {
-		return sweeps.Member{}, "", fmt.Errorf("%w: the token is for workers\nhint: create a user token with `swath token create --role researcher --name NAME`", sweeps.ErrForbidden)
 	}
 	m, err := a.newMember(t, name)
 	if err != nil {
@@ -46,6 +44,34 @@ func (a *Authority) LogInBrowser(secret, name string) (_ sweeps.Member, cookie s
 	m.Browser = secretDigest(text)
 	m.Expires = a.now().Add(certificateLifetime).UTC().Truncate(time.Second)
 	return m.Member, m.ID + "." + text, a.members.put(m.ID, &m)
+}
+
+// findUserToken returns the token with this secret, if a browser may log in with it.
+func (a *Authority) findUserToken(secret string) (token, error) {
+	t, err := a.findValidToken(secret)
+	if err == nil && t.Role == sweeps.RoleWorker {
+		err = fmt.Errorf("%w: the token is for workers\nhint: create a user token with `swath token create --role researcher --name NAME`", sweeps.ErrForbidden)
+	}
+	return t, err
+}
+
+// CheckSecondLogin returns nil if a browser that is logged in as current has no need for a token. If the token would replace the login,
+// the error is [sweeps.ErrConflict]. It never uses the token up.
+func (a *Authority) CheckSecondLogin(current sweeps.Member, secret string) error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	t, err := a.findUserToken(secret)
+	secret, _, _ = strings.Cut(strings.TrimSpace(secret), ".")
+	switch {
+	case current.Token == "t-"+secretDigest(secret)[:8]: // a bookmark outlives its token
+		return nil
+	case current.Role == sweeps.RoleAdmin && (err != nil || t.Role == sweeps.RoleAdmin): // each run prints another link for an admin
+		return nil
+	case err != nil:
+		return err
+	}
+	return fmt.Errorf("%w: logging in again would make you %s (%s)\nhint: to replace the current login, send \"replace\": true",
+		sweeps.ErrConflict, cmp.Or(t.Name, "a new user"), t.Role)
 }
 
 // unusedName returns a name that no other member has. A user who picks a name must not get the sweeps and quotas of another

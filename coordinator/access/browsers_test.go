@@ -32,6 +32,42 @@ func TestBrowserNeedsAUserTokenAndItsOwnUnexpiredSecret(t *testing.T) {
 	refused(t, err, sweeps.ErrUnauthenticated, "expired")
 }
 
+func TestASecondLoginAsksAndLeavesTheTokenUnused(t *testing.T) {
+	a := open(t, t.TempDir(), &clock{time.Now()})
+	link := func(role sweeps.Role, name string) string {
+		_, secret := create(t, a, sweeps.JoinToken{Role: role, Name: name, MaxUses: 1})
+		return secret
+	}
+	logIn := func(secret string) sweeps.Member {
+		t.Helper()
+		m, _, err := a.LogInBrowser(secret, "browser")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return m
+	}
+	own, viewers, admins := link(sweeps.RoleResearcher, ""), link(sweeps.RoleViewer, "ben"), link(sweeps.RoleAdmin, "")
+	researcher, admin := logIn(own), logIn(link(sweeps.RoleAdmin, ""))
+
+	refused(t, a.CheckSecondLogin(researcher, viewers), sweeps.ErrConflict, "ben (viewer)")
+	refused(t, a.CheckSecondLogin(admin, viewers), sweeps.ErrConflict, "ben (viewer)")
+	refused(t, a.CheckSecondLogin(researcher, admins), sweeps.ErrConflict, "a new user (admin)")
+	refused(t, a.CheckSecondLogin(researcher, link(sweeps.RoleWorker, "")), sweeps.ErrForbidden, "for workers")
+	if err := errors.Join(a.CheckSecondLogin(admin, admins), a.CheckSecondLogin(admin, "stale")); err != nil {
+		t.Errorf("an admin opens the link of another run: %v", err)
+	}
+	logIn(admins)
+	logIn(viewers)
+	refused(t, a.CheckSecondLogin(researcher, viewers), sweeps.ErrUnauthenticated, "used up")
+
+	if _, _, err := a.Revoke(researcher.Token); err != nil {
+		t.Fatal(err)
+	}
+	if err := a.CheckSecondLogin(researcher, own); err != nil {
+		t.Errorf("a researcher opens its own link, whose token is gone: %v", err)
+	}
+}
+
 func TestCallerNeedsACertificateAndRenewalAMember(t *testing.T) {
 	a := open(t, t.TempDir(), &clock{time.Now()})
 	_, err := a.AuthenticateCertificate(nil)

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -27,6 +28,9 @@ const (
 	userHeader = "Swath-Person"
 )
 
+// loginHeader is "browser" if the user is known by a cookie. A page can neither end nor replace a login by an account or a certificate.
+const loginHeader = "Swath-Login"
+
 // anyAccount is in place of a role: on loopback, every account of the machine may send the request.
 const anyAccount sweeps.Role = ""
 
@@ -50,6 +54,11 @@ func (s *Server) authenticate(r *http.Request) (sweeps.Member, error) {
 	case r.TLS != nil && len(r.TLS.PeerCertificates) > 0:
 		return s.opt.Access.AuthenticateCertificate(r.TLS.PeerCertificates)
 	}
+	return s.authenticateBrowser(r)
+}
+
+// authenticateBrowser returns the member whose cookie a request has.
+func (s *Server) authenticateBrowser(r *http.Request) (sweeps.Member, error) {
 	cookie := ""
 	if c, err := r.Cookie(s.cookieName); err == nil {
 		cookie = c.Value
@@ -108,6 +117,9 @@ func (s *Server) requireRole(minRole sweeps.Role, next http.Handler) http.Handle
 		defer cancel()
 		if s.opt.Access != nil {
 			defer s.opt.Access.RegisterConnection(m.ID, &requestCanceler{cancel})()
+			if browser, err := s.authenticateBrowser(r); err == nil && browser.ID == m.ID {
+				w.Header().Set(loginHeader, "browser")
+			}
 		}
 		next.ServeHTTP(w, r.WithContext(ctx))
 	})
@@ -115,8 +127,9 @@ func (s *Server) requireRole(minRole sweeps.Role, next http.Handler) http.Handle
 
 // loginRequest is the body of the first request from a new browser.
 type loginRequest struct {
-	Key  string `json:"key"`  // a token
-	Name string `json:"name"` // of the user, unless the token has one
+	Key     string `json:"key"`     // a token
+	Name    string `json:"name"`    // of the user, unless the token has one
+	Replace bool   `json:"replace"` // whether the user agreed to give up a working login
 }
 
 // member is the name and the role of a caller.
@@ -137,28 +150,34 @@ func (s *Server) sessionCookie(secret string, maxAge int) *http.Cookie {
 
 func (s *Server) handleLogin(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, 1<<16)
-	var in loginRequest
-	err := decodeBody(r, &in)
-	if err == nil && s.opt.Access == nil {
-		err = fmt.Errorf("%w: this dashboard is local and does not use authentication", sweeps.ErrConflict)
-	}
-	if in.Name == "" {
-		in.Name = "browser"
-	}
-	var m sweeps.Member
-	var secret string
-	if err == nil {
-		m, secret, err = s.opt.Access.LogInBrowser(in.Key, in.Name)
-	}
+	m, err := s.logIn(w, r)
 	if err != nil {
 		writeError(w, httpStatusOf(err), messageWithoutClass(err))
 		return
 	}
-	http.SetCookie(w, s.sessionCookie(secret, int(cookieLife.Seconds())))
 	_ = writeJSON(w, member{m.Name, m.Role}) // a struct of texts always encodes
 }
 
-// handleLogout ends the access of the browser that asks.
+// logIn gives a browser a cookie for its token, unless the browser keeps a working login. It returns who is logged in afterward.
+func (s *Server) logIn(w http.ResponseWriter, r *http.Request) (sweeps.Member, error) {
+	var in loginRequest
+	if err := decodeBody(r, &in); err != nil {
+		return sweeps.Member{}, err
+	}
+	if s.opt.Access == nil {
+		return sweeps.Member{}, fmt.Errorf("%w: this dashboard is local and does not use authentication", sweeps.ErrConflict)
+	}
+	if current, err := s.authenticateBrowser(r); err == nil && !in.Replace {
+		return current, s.opt.Access.CheckSecondLogin(current, in.Key)
+	}
+	m, secret, err := s.opt.Access.LogInBrowser(in.Key, cmp.Or(in.Name, "browser"))
+	if err == nil {
+		http.SetCookie(w, s.sessionCookie(secret, int(cookieLife.Seconds())))
+	}
+	return m, err
+}
+
+// handleLogout ends the access of the member that asks.
 func (s *Server) handleLogout(w http.ResponseWriter, r *http.Request, _ *coordinator.Coordinator) error {
 	m := callerOf(r)
 	if s.opt.Access != nil {

@@ -41,14 +41,14 @@ func TestDashboardEnforcesRoles(t *testing.T) {
 	// A browser that has the authority's certificate trusts the page.
 	trusted := x509.NewCertPool()
 	trusted.AppendCertsFromPEM(members.Certificate())
-	browser := func() func(method, path, body string, want int, says string) (user string) {
+	browser := func() func(method, path, body string, want int, says string) http.Header {
 		jar, err := cookiejar.New(nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		client := &http.Client{Jar: jar, Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: trusted, MinVersion: tls.VersionTLS13}}}
 		t.Cleanup(client.CloseIdleConnections)
-		return func(method, path, body string, want int, says string) string {
+		return func(method, path, body string, want int, says string) http.Header {
 			t.Helper()
 			r, err := http.NewRequestWithContext(t.Context(), method, "https://"+l.Addr().String()+path, strings.NewReader(body))
 			if err != nil {
@@ -62,7 +62,7 @@ func TestDashboardEnforcesRoles(t *testing.T) {
 			if b, err := io.ReadAll(answer.Body); err != nil || answer.StatusCode != want || !strings.Contains(string(b), says) {
 				t.Errorf("%s %s: %d %s %v, want %d and %q", method, path, answer.StatusCode, b, err, want, says)
 			}
-			return answer.Header.Get("Swath-Person")
+			return answer.Header
 		}
 	}
 	login := func(role sweeps.Role, name string) string {
@@ -86,16 +86,28 @@ func TestDashboardEnforcesRoles(t *testing.T) {
 	guest("POST", "/api/plan", `{"source": ""}`, 403, "requires the role researcher")
 
 	user := browser()
-	user("POST", "/api/login", login(sweeps.RoleUser, "ben"), 200, "ben")
-	if name := user("POST", "/api/sweeps/shapes/resume", "", 200, "running"); name != "ben" {
-		t.Errorf("the page is told that %q uses it", name)
+	bens := login(sweeps.RoleResearcher, "ben")
+	user("POST", "/api/login", bens, 200, "ben")
+	if h := user("GET", "/api/alive", "", 200, "running"); h.Get("Swath-Person") != "ben" || h.Get("Swath-Login") != "browser" {
+		t.Errorf("the page is told %v", h)
 	}
+	user("POST", "/api/sweeps/shapes/resume", "", 403, "ben")
 	user("POST", "/api/workers/box/drain", "", 403, "requires the role admin")
+
+	// A working login is replaced only on request, and only by a valid token.
+	carls := login(sweeps.RoleAdmin, "carl")
+	user("POST", "/api/login", bens, 200, "ben")
+	user("POST", "/api/login", carls, 409, "carl (admin)")
+	user("POST", "/api/login", `{"key": "wrong", "replace": true}`, 401, "no such token")
+	user("POST", "/api/workers/box/drain", "", 403, "ben joined as researcher")
+	user("POST", "/api/login", strings.Replace(carls, "{", `{"replace": true, `, 1), 200, "carl")
+	user("POST", "/api/sweeps/shapes/resume", "", 200, "running")
 
 	if _, _, err := members.Revoke("anna"); err != nil {
 		t.Fatal(err)
 	}
 	guest("GET", "/api/home", "", 401, "revoked")
-	user("DELETE", "/api/login", "", 200, "ben")
+	guest("POST", "/api/login", login(sweeps.RoleViewer, "dora"), 200, "dora") // a revoked login is no reason to ask
+	user("DELETE", "/api/login", "", 200, "carl")
 	user("GET", "/api/home", "", 401, "requires authentication")
 }

@@ -346,7 +346,13 @@ export interface EditResult {
 }
 
 // RefusedError is the error of a request that the server refused, with the server's reason.
-export class RefusedError extends Error {}
+export class RefusedError extends Error {
+  readonly status: number
+  constructor(reason: string, status: number) {
+    super(reason)
+    this.status = status
+  }
+}
 
 // Role is what the user of this page may do. The server enforces it. The page only hides actions that the server would
 // refuse.
@@ -354,11 +360,16 @@ export type Role = 'viewer' | 'researcher' | 'user' | 'admin' | 'owner'
 
 export let role: Role = 'owner'
 export const userMaySubmit = (): boolean => role !== 'viewer'
-export const userMayChangeSweepOf = (owner: string | undefined): boolean =>
-  role === 'researcher' ? owner === currentUser : role !== 'viewer'
 export const isAdmin = (): boolean => role === 'admin' || role === 'owner'
+export const isResearcher = (): boolean => role === 'researcher' || role === 'user' // two names of one role
+export const userMayChangeSweepOf = (owner: string | undefined): boolean =>
+  isAdmin() || (isResearcher() && owner === currentUser)
 
 export let currentUser = '' // who uses this page; empty if the coordinator has no authentication
+
+// hasBrowserLogin says whether the user is known by a cookie. The page can neither end nor replace a login by an account
+// or a certificate, such as that of `swath ui`.
+export let hasBrowserLogin = false
 
 // otherOwnerNotice names the owner of another user's sweep, before the user changes it.
 export const otherOwnerNotice = (owner?: string): string =>
@@ -375,7 +386,8 @@ async function fetchAndTrackLogin(path: string, init?: RequestInit): Promise<Res
   }
   role = (r.headers.get('Swath-Role') as Role | null) ?? role
   currentUser = decodeURIComponent(r.headers.get('Swath-Person') ?? '') || currentUser
-  if (r.status === 401 && !path.endsWith('/login')) dispatchEvent(new Event('stranger'))
+  const isStranger = r.status === 401 && !(path === '/api/login' && init?.method === 'POST')
+  if (isStranger || r.headers.has('Swath-Role')) hasBrowserLogin = r.headers.get('Swath-Login') === 'browser'
   if (!r.ok) {
     const text = await r.text()
     let reason = text
@@ -384,7 +396,8 @@ async function fetchAndTrackLogin(path: string, init?: RequestInit): Promise<Res
     } catch {
       // not JSON: the text itself is the reason
     }
-    throw new RefusedError(reason || r.statusText)
+    if (isStranger) dispatchEvent(new CustomEvent('stranger', { detail: reason }))
+    throw new RefusedError(reason || r.statusText, r.status)
   }
   return r
 }

@@ -2,13 +2,13 @@
 
 import { type ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { type Sweep, otherOwnerNotice } from './api'
+import { type Sweep, currentUser, hasBrowserLogin, otherOwnerNotice, role, sendDelete } from './api'
 import { formatTimestamp, formatWithCommas } from './format'
 import { Link } from './link'
 import { type Connection } from './events'
 import { type ModelChange, type SweepModel } from './model'
 import { type Theme, theme } from './colors'
-import { LoggedInUser, ShowsUsers, hasSeveralUsers } from './users'
+import { LoggedInUser, OwnershipNotice, ShowsUsers, hasSeveralUsers } from './users'
 import { useFetchedJson } from './winner'
 
 export function Page({
@@ -55,6 +55,7 @@ export function Page({
         <div class="controls">
           {actions}
           <LoggedInUser />
+          {hasBrowserLogin && <LogOutButton />}
           <ThemeButton />
         </div>
       </header>
@@ -79,6 +80,24 @@ export function Page({
       )}
       <main id="main">{children}</main>
     </ShowsUsers.Provider>
+  )
+}
+
+function LogOutButton() {
+  return (
+    <span class="logout">
+      <ConfirmButton
+        title="Log out"
+        text={
+          <>
+            You are logged in as {currentUser} ({role}). To log in again, you need a link that has not expired or been
+            used up. <OwnershipNotice />
+          </>
+        }
+        action="Log out"
+        run={() => sendDelete('/api/login').then(() => location.reload())}
+      />
+    </span>
   )
 }
 
@@ -185,7 +204,7 @@ export function ProgressBar({ sweep }: { sweep: Sweep }) {
 
 type ConfirmButtonProps = {
   title: string
-  text: string
+  text: ComponentChildren
   action: string
   danger?: boolean
   main?: boolean

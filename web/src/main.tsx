@@ -18,13 +18,17 @@ import { usePath } from './url'
 
 function Dashboard() {
   const [page, name = '', index] = usePath().split('/').slice(1).map(decodeURIComponent)
-  const [needsLogin, setNeedsLogin] = useState(false)
+  const [refusal, setRefusal] = useState(refusedLink)
   useEffect(() => {
-    const onUnauthorized = () => setNeedsLogin(true)
+    const onUnauthorized = (e: Event) => {
+      // A browser that never logged in has no failure to be told about.
+      const reason = (e as CustomEvent<string>).detail
+      setRefusal((first) => first ?? { reason: reason.includes('dashboard requires') ? '' : reason })
+    }
     addEventListener('stranger', onUnauthorized)
     return () => removeEventListener('stranger', onUnauthorized)
   }, [])
-  if (needsLogin) return <LoginPage />
+  if (refusal) return <LoginPage refusal={refusal} setRefusal={setRefusal} />
   if (!page) return <HomePage />
   if (page === 'new') return <SubmitPage />
   if (page === 'sweep' && name && index)
@@ -42,5 +46,5 @@ function Dashboard() {
 }
 
 theme.apply()
-await Promise.all([consumeLoginTokenInUrl(), acquireInitialStreamLock()])
+const [refusedLink] = await Promise.all([consumeLoginTokenInUrl(), acquireInitialStreamLock()])
 render(<Dashboard />, document.getElementById('app')!)

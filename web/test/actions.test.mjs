@@ -38,9 +38,6 @@ const kinds = {
 // No worker matches this sweep. It is paused and resumed to check that the coordinator accepts changes.
 const probe = 'method: grid\nrequires: cpus < 0\ncommand: ["true"]\nparameters: {a: {value: 1}}\n'
 
-// The changing routes that no page calls.
-const withoutControl = ['DELETE /api/login']
-
 const sent = new Set() // the changing requests of pages that succeeded, such as "POST /api/sweeps/s1/pause"
 let browser
 
@@ -337,7 +334,7 @@ describe('every control has its effect, and the coordinator keeps serving', { co
     assert.deepEqual(errors, [])
   })
 
-  test('logging in', async (t) => {
+  test('logging in and out', async (t) => {
     const { home, page, errors } = await openDashboard(t, '0.0.0.0:0') // on loopback, the dashboard asks for no token
     // The output is "swath login HOST:PORT/TOKEN".
     const token = runSwath(['token', 'create', '--role', 'user', ...home])
@@ -348,6 +345,9 @@ describe('every control has its effect, and the coordinator keeps serving', { co
     await page.getByLabel('Token').fill(token)
     await page.getByRole('button', { name: 'Log in' }).click()
     await page.getByRole('link', { name: 'New sweep' }).waitFor()
+    await page.getByRole('button', { name: 'Log out' }).click()
+    await page.getByRole('dialog').getByRole('button', { name: 'Log out' }).click()
+    await page.getByLabel('Token').waitFor()
     assert.deepEqual(errors, [])
   })
 })
@@ -369,7 +369,7 @@ test('the clicks cover every changing route and action of the API', () => {
   const matches = (route, request) => new RegExp(`^${route.replace(/\{\w+\}/g, '[^/]+')}$`).test(request)
   assert.deepEqual(
     routes.filter((route) => ![...sent].some((request) => matches(route, request))),
-    withoutControl,
+    [],
     'routes that no click reached',
   )
   assert.deepEqual(
