@@ -19,7 +19,7 @@ import (
 // prints, which contains a token, and gets a cookie for it. A program authenticates with a member's certificate.
 
 // roleOrder are the roles that may use the dashboard. Each role includes the rights of the roles before it.
-var roleOrder = []sweeps.Role{sweeps.RoleViewer, sweeps.RoleResearcher, sweeps.RoleUser, sweeps.RoleAdmin, sweeps.RoleOwner}
+var roleOrder = []sweeps.Role{sweeps.RoleViewer, sweeps.RoleResearcher, sweeps.RoleAdmin, sweeps.RoleOwner}
 
 // These response headers have the role and the name of the user, so that the page knows what the user may do, and whose sweeps are
 // another user's. The name is escaped as in a URL.

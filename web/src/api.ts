@@ -356,14 +356,13 @@ export class RefusedError extends Error {
 
 // Role is what the user of this page may do. The server enforces it. The page only hides actions that the server would
 // refuse.
-export type Role = 'viewer' | 'researcher' | 'user' | 'admin' | 'owner'
+export type Role = 'viewer' | 'researcher' | 'admin' | 'owner'
 
 export let role: Role = 'owner'
 export const userMaySubmit = (): boolean => role !== 'viewer'
 export const isAdmin = (): boolean => role === 'admin' || role === 'owner'
-export const isResearcher = (): boolean => role === 'researcher' || role === 'user' // two names of one role
 export const userMayChangeSweepOf = (owner: string | undefined): boolean =>
-  isAdmin() || (isResearcher() && owner === currentUser)
+  isAdmin() || (role === 'researcher' && owner === currentUser)
 
 export let currentUser = '' // who uses this page; empty if the coordinator has no authentication
 

@@ -2,7 +2,7 @@
 
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
-import { type Sweep, currentUser, isAdmin, isResearcher, role } from './api'
+import { type Sweep, currentUser, isAdmin, role } from './api'
 
 // hasSeveralUsers reports whether the sweeps and this page have more than one user. An admin's own name does not
 // count: someone who works alone is an admin, often under another name in the browser than in the terminal.
@@ -24,7 +24,7 @@ export function LoggedInUser() {
 
 // OwnershipNotice says what a researcher loses with its login. A token without a name gives each login another name.
 export function OwnershipNotice() {
-  if (!isResearcher()) return null
+  if (role !== 'researcher') return null
   return (
     <>
       Your sweeps keep running, but to change them in a later login, you need a link from{' '}
