@@ -45,8 +45,8 @@ const alert = (page, hasText) => page.getByRole('alert').filter({ hasText })
 // whoIsLoggedIn waits for the start page.
 async function whoIsLoggedIn(page) {
   await region(page, 'Sweeps').waitFor()
-  const headers = (await page.request.get('/api/alive')).headers()
-  return { name: headers['swath-person'], role: headers['swath-role'] }
+  const headers = new Headers((await page.request.get('/api/alive')).headers())
+  return { name: headers.get('Swath-Person'), role: headers.get('Swath-Role') }
 }
 
 test('a link replaces a login only after a question, and keeping the login leaves the link unused', async (t) => {
