@@ -72,7 +72,9 @@ func (a *commands) remove(ctx context.Context, selected *selection) error {
 		list[i] = st
 		losses = append(losses, fmt.Sprintf("%s trials and all files, created %s", console.EndedOfTotal(st), st.Created.Local().Format("2006-01-02 15:04")))
 		for _, w := range st.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnReplacedFiles }) {
-			a.Note("note: %s: %s, and are deleted with the sweep", st.Name, w.Problem)
+			if w.Fix != "" { // the note about credentials has no copies
+				a.Note("note: %s: %s, and are deleted with the sweep", st.Name, w.Problem)
+			}
 		}
 		if size := projectbackup.Open(a.Config.Home).Size(st.ID); size > 0 && st.State.Terminal() && !st.AllWarnings.Has(sweeps.WarnReplacedFiles) {
 			a.Note("note: %s keeps earlier versions of files that you have changed since (%s), which are deleted with the sweep", st.Name, console.ByteSize(size))
