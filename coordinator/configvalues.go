@@ -12,7 +12,8 @@ import (
 	"swath/sweeps/spec"
 )
 
-// configReader reads the config files of a sweep's trials from the stored text of what they ran. Viewers must not see the values.
+// configReader reads the config files of a sweep's trials from the stored text of what they ran. Viewers must not see the values,
+// and nobody gets their secrets.
 type configReader struct {
 	c        *Coordinator
 	file     *spec.Spec
@@ -49,6 +50,7 @@ func (r *configReader) readValues(t *sweeps.Trial) (unswept, swept map[string]an
 				continue
 			}
 			config = configfile.Read(name, []byte(p.text.Files[i].Text))
+			config.Values = secretsInCode(sweeps.SourceText{Files: p.text.Files[i : i+1]}).HideInParams(config.Values)
 			p.configs[name] = config
 		}
 		maps.Copy(unswept, config.Values)

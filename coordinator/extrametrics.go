@@ -12,6 +12,7 @@ import (
 	"swath/results"
 	"swath/sweeps"
 	"swath/sweeps/columns"
+	"swath/sweeps/command"
 )
 
 // This file answers the questions that ask for more than the metrics that a sweep file lists: for unlisted metrics, which are
@@ -26,21 +27,23 @@ const (
 
 // Extras selects what to add to the records of trials.
 type Extras struct {
-	NamedIn    string   // the unlisted metrics that this text of a question names
-	AllMetrics bool     // all unlisted metrics that are measured
-	Config     []string // these keys of config files, as parameters with [sweeps.ConfigPrefix]
+	NamedIn    string          // the unlisted metrics that this text of a question names
+	AllMetrics bool            // all unlisted metrics that are measured
+	Config     []string        // these keys of config files, as parameters with [sweeps.ConfigPrefix]
+	Secrets    command.Secrets // are hidden in parameters and errors
 
 	settings bool // with AllMetrics, the other unlisted metrics too
 }
 
-// AllColumns is like [Coordinator.Columns], with all unlisted metrics unless the sweep is large.
+// AllColumns is like [Coordinator.Columns], without secrets, and with all unlisted metrics unless the sweep is large.
 func (c *Coordinator) AllColumns(sw *sweeps.Sweep) ([]*columns.Batch, error) {
+	secrets := c.SecretsOf(sw)
 	if sw.DispatchedTrials <= maxTrialsWithUnlisted {
-		if list, err := c.ColumnsWithExtras(sw, Extras{AllMetrics: true, settings: true}); list != nil || err != nil {
+		if list, err := c.ColumnsWithExtras(sw, Extras{AllMetrics: true, Secrets: secrets, settings: true}); list != nil || err != nil {
 			return list, err
 		}
 	}
-	return c.Columns(string(sw.ID))
+	return c.ColumnsWithout(sw, secrets)
 }
 
 // ColumnsWithExtras is like [Coordinator.Columns], with extras. It returns nil if the trials have none.
@@ -91,6 +94,7 @@ func (c *Coordinator) TrialsWithExtras(sw *sweeps.Sweep, extras Extras, fn func(
 			maps.Copy(params, t.Params)
 			with.Params = params
 		}
+		with.Params, with.Outcome.Message = extras.Secrets.HideInParams(with.Params), extras.Secrets.Hide(t.Outcome.Message)
 		return fn(with, len(with.Metrics) > len(t.Metrics) || len(params) > 0)
 	})
 	return cmp.Or(failed, err)

@@ -1,42 +1,184 @@
 package coordinator
 
 import (
+	"cmp"
 	"context"
+	"io"
 	"slices"
+	"strings"
+	"unicode/utf8"
 
+	"swath/coordinator/files"
+	"swath/internal/chunk"
+	"swath/results"
 	"swath/sweeps"
+	"swath/sweeps/columns"
+	"swath/sweeps/command"
+	"swath/sweeps/configfile"
 	"swath/sweeps/spec"
 )
 
-// mayReadSecrets reports whether the context's user is an admin, or owns the sweep. A viewer owns none, whatever name it has chosen.
-func mayReadSecrets(ctx context.Context, sw *sweeps.Sweep) bool {
+// Records have the real values of secrets. Both APIs hide them in every answer, with [Coordinator.SecretsToHide]. This file also hides them
+// where that would come too late: before a query filters by them, and in content that is sent in pieces.
+
+// MayReadSecrets reports whether the context's user gets the secrets of an owner's sweeps. A viewer owns none, whatever name it has chosen.
+func MayReadSecrets(ctx context.Context, owner string) bool {
 	u := userOf(ctx)
-	isOwner := sw.By != "" && sw.By == u.name && u.role != sweeps.RoleViewer
+	isOwner := owner != "" && owner == u.name && u.role != sweeps.RoleViewer
 	return isOwner || u.role == sweeps.RoleAdmin || u.role == sweeps.RoleOwner
 }
 
-// TrialForReader returns a trial as the context's user may see it: unless that is the sweep's owner or an admin, the commands of its attempts
-// refer to secret variables instead of having their values.
-func TrialForReader(ctx context.Context, sw *sweeps.Sweep, t *sweeps.Trial) *sweeps.Trial {
-	if mayReadSecrets(ctx, sw) {
-		return t
+// SecretsToHide returns the secrets of a sweep that the context's user must not get.
+func (c *Coordinator) SecretsToHide(ctx context.Context, sw *sweeps.Sweep) command.Secrets {
+	if MayReadSecrets(ctx, sw.By) {
+		return nil
 	}
-	secrets := spec.SecretsIn(sw.Source)
-	for _, v := range sw.Versions {
-		secrets = append(secrets, spec.SecretsIn(v.Source)...)
+	return c.SecretsOf(sw)
+}
+
+// secretsKey has what the secrets of a sweep depend on.
+type secretsKey struct {
+	sweep   sweeps.SweepID
+	edits   int
+	sources string
+}
+
+// SecretsOf returns the secrets in all versions of a sweep's file, and in its stored code.
+func (c *Coordinator) SecretsOf(sw *sweeps.Sweep) command.Secrets {
+	secrets, _ := c.secrets.Load(secretsKey{sw.ID, len(sw.Versions), sw.Code.Sources}, func() (command.Secrets, error) {
+		sources := [][]byte{sw.Source}
+		for _, v := range sw.Versions {
+			sources = append(sources, v.Source)
+		}
+		text, err := c.store.SourceText(sw.ID, sw.Code.Sources)
+		if text.ID != sw.Code.Sources { // a new sweep's text is stored a moment after its record
+			err = cmp.Or(err, sweeps.ErrNotFound)
+		}
+		return append(spec.SecretsIn(sources...), secretsInCode(text)...).Numbered(nil), err
+	}) // after an error, the file's secrets are hidden, and the next call reads the code again
+	return secrets.ExceptIn(sw.Name + "\n" + sw.By)
+}
+
+// secretsInCode returns the secrets in stored text. The values of the config files that the script reads are also judged by their keys.
+func secretsInCode(text sweeps.SourceText) (found command.Secrets) {
+	for _, f := range text.Files {
+		found = append(found, command.SecretsInCode(f.Text)...)
+		if !f.InVersion() || !configfile.IsConfigFile(f.Path) {
+			continue
+		}
+		for key, value := range configfile.Read(f.Path, []byte(f.Text)).Values {
+			if value, isText := value.(string); isText {
+				found = append(found, command.SecretsInValue(key, value)...)
+			}
+		}
 	}
+	return found
+}
+
+// SourceTextForReader returns stored text of a sweep as the context's user may see it.
+func (c *Coordinator) SourceTextForReader(ctx context.Context, sw *sweeps.Sweep, text sweeps.SourceText) sweeps.SourceText {
+	if MayReadSecrets(ctx, sw.By) {
+		return text
+	}
+	secrets := append(c.SecretsOf(sw), secretsInCode(text)...) // an attempt may have run other code than was sent
+	text.Files = slices.Clone(text.Files)
+	for i, f := range text.Files {
+		shown := secrets.Hide(f.Text)
+		if configfile.IsConfigFile(f.Path) && configfile.IsSweepFile([]byte(shown)) {
+			shown = string(spec.RedactSecrets([]byte(shown)))
+		}
+		// Compatibility: needed for data of releases up to a32d2f38.
+		if command.IsCredentialsFile(f.Path, []byte(f.Text)) {
+			text.Files[i].Text, text.Files[i].Omitted = "", true
+		} else if shown != f.Text {
+			text.Files[i].Text, text.Files[i].Digest = shown, chunk.Digest([]byte(shown))
+		}
+	}
+	return text
+}
+
+// TrialForReader returns a trial as the context's user may see it. The commands of its attempts then refer to variables, instead of having
+// the values of secrets.
+func (c *Coordinator) TrialForReader(ctx context.Context, sw *sweeps.Sweep, t *sweeps.Trial) *sweeps.Trial {
+	secrets := c.SecretsToHide(ctx, sw)
 	hide := func(run *sweeps.Provenance) *sweeps.Provenance {
-		if run == nil {
-			return nil
+		if run == nil || len(secrets) == 0 {
+			return run
 		}
 		hidden := *run
 		hidden.Command, hidden.Env = secrets.HideInCommand(run.Command), secrets.HideInCommand(run.Env)
 		return &hidden
 	}
 	shown := *t
-	shown.Run, shown.Past = hide(t.Run), slices.Clone(t.Past)
+	shown.Params, shown.Run, shown.Past = secrets.HideInParams(t.Params), hide(t.Run), slices.Clone(t.Past)
 	for i, a := range t.Past {
 		shown.Past[i].Run = hide(a.Run)
 	}
 	return &shown
+}
+
+// ColumnsWithout is [Coordinator.Columns] without secrets.
+func (c *Coordinator) ColumnsWithout(sw *sweeps.Sweep, secrets command.Secrets) ([]*columns.Batch, error) {
+	batches, err := c.Columns(string(sw.ID))
+	hasSecret := func(b *columns.Batch) bool {
+		return b.HasText(func(text string) bool { return secrets.Hide(text) != text })
+	}
+	if err != nil || len(secrets) == 0 || !slices.ContainsFunc(batches, hasSecret) { // building them again would read every record
+		return batches, err
+	}
+	return results.Trials(func(fn func(*sweeps.Trial) bool) error {
+		return c.TrialsWithExtras(sw, Extras{Secrets: secrets}, func(t *sweeps.Trial, _ bool) bool { return fn(t) })
+	}).ByColumn()
+}
+
+// hideSecretsInError keeps secrets out of an attempt's stored error, which pauses, exclusions and the coordinator's log quote in part.
+func (c *Coordinator) hideSecretsInError(sweep sweeps.SweepID, out *sweeps.Outcome) {
+	if out.Message == "" || out.Class == sweeps.ClassStopped {
+		return
+	}
+	if sw, err := c.store.Sweep(string(sweep)); err == nil { // otherwise, the outcome is dropped
+		out.Message = c.SecretsOf(sw).Hide(out.Message)
+	}
+}
+
+// secretsOfOutput returns the secrets to hide in a trial's log and artifacts. Those of a reused trial come from another sweep.
+func (c *Coordinator) secretsOfOutput(ctx context.Context, t *sweeps.Trial) (command.Secrets, error) {
+	sw, err := c.store.Sweep(string(t.LatestAttempt().Sweep))
+	if err != nil {
+		return nil, ignoreNotFound(err) // the output is gone too
+	}
+	return c.SecretsToHide(ctx, sw), nil
+}
+
+// maxCheckedArtifact bounds the artifacts in which secrets are hidden. swath itself stores only edited config files there.
+const maxCheckedArtifact = 8 << 20
+
+// OpenArtifact opens an artifact as the context's user may see it.
+func (c *Coordinator) OpenArtifact(ctx context.Context, trial sweeps.TrialKey, name string) (io.ReadSeekCloser, error) {
+	_, t, err := files.ReadRecords(c.store, trial)
+	if err != nil {
+		return nil, err
+	}
+	secrets, err := c.secretsOfOutput(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+	f, err := c.Files.Artifacts.Open(trial, name)
+	if err != nil || len(secrets) == 0 {
+		return f, err
+	}
+	content, err := io.ReadAll(io.LimitReader(f, maxCheckedArtifact))
+	if err == nil && len(content) < maxCheckedArtifact && utf8.Valid(content) { // a replacement would corrupt a binary file
+		return struct {
+			io.ReadSeeker
+			io.Closer
+		}{strings.NewReader(secrets.Hide(string(content))), f}, nil
+	}
+	if err == nil {
+		_, err = f.Seek(0, io.SeekStart)
+	}
+	if err != nil {
+		_ = f.Close() // the first error matters more
+	}
+	return f, err
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"swath/coordinator"
+	"swath/coordinator/storetest"
 	"swath/sweeps"
 )
 
@@ -15,19 +16,19 @@ func TestOnlyTheOwnerAndAdminsGetTheRealCommand(t *testing.T) {
 		Run:  &sweeps.Provenance{Command: []string{"env", "HF_TOKEN=Qq7-new", "train"}},
 		Past: []sweeps.PastAttempt{{Run: &sweeps.Provenance{Env: []string{"API_KEY=Qq7-old"}}}},
 	}
+	server := coordinator.New(storetest.NewMem(), &storetest.MemMetrics{}, &storetest.MemLogs{}, coordinator.Config{})
 	for _, c := range []struct {
 		name string
 		role sweeps.Role
 		want int
 	}{
 		{"anna", sweeps.RoleViewer, 0},
-		{"ben", sweeps.RoleUser, 0},
 		{"ben", sweeps.RoleResearcher, 0},
 		{"anna", sweeps.RoleResearcher, 2},
 		{"ben", sweeps.RoleAdmin, 2},
 		{"", sweeps.RoleOwner, 2},
 	} {
-		shown := coordinator.TrialForReader(coordinator.WithUser(t.Context(), c.name, c.role), sw, trial)
+		shown := server.TrialForReader(coordinator.WithUser(t.Context(), c.name, c.role), sw, trial)
 		if text := fmt.Sprint(shown.Run.Command, shown.Past[0].Run.Env); strings.Count(text, "Qq7") != c.want {
 			t.Errorf("the %s %s gets %s, want %d secrets", c.role, c.name, text, c.want)
 		}

@@ -12,7 +12,6 @@ import (
 	"swath/cli/home"
 	"swath/cli/progress"
 	"swath/cli/sweepfile"
-	"swath/internal/fileio"
 	"swath/results/analysis"
 	"swath/sweeps"
 	"swath/sweeps/spec"
@@ -67,7 +66,7 @@ func (a *Runner) applyObjectiveChoice(ctx context.Context, cl *home.Client, st *
 	edited := fmt.Appendf(bytes.TrimRight(written, "\n"), "\n%s\n", entry)
 	var err error
 	if _, parseErr := spec.Parse(edited, f.Path); parseErr == nil && len(f.Spec.Metrics) == 0 && unchanged {
-		err = fileio.Replace(f.Path, edited)
+		err = sweepfile.Rewrite(f.Path, edited)
 		a.Note("added to %s: %s", f.DisplayName(), entry)
 	} else {
 		a.Note("hint: add to the sweep file: %s", entry)

@@ -75,6 +75,7 @@ func (a *commands) writeReport(ctx context.Context, names []string, opt reportOp
 	if !slices.Contains([]string{".html", ".htm", ".md"}, ext) {
 		return fmt.Errorf("the report needs an output file that ends in .html or .md\nhint: run `swath report %s -o report.html`", strings.Join(names, " "))
 	}
+	ctx = wire.WithoutSecrets(ctx)
 	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/query"
+	"swath/proto/wire"
 	"swath/results"
 	"swath/results/analysis"
 	"swath/results/tabular"
@@ -115,6 +116,9 @@ func (a *commands) printResults(ctx context.Context, names []string, opt results
 	q, err := opt.question()
 	if err != nil {
 		return err
+	}
+	if isForSharing := format == results.CSV || format == results.Markdown || format == results.LaTeX; isForSharing {
+		ctx = wire.WithoutSecrets(ctx)
 	}
 	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {

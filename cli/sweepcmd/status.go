@@ -54,7 +54,7 @@ func (a *commands) statusCommand() *cobra.Command {
 		},
 	}
 	a.AddJSONFlag(cmd.Flags(), "print one JSON object")
-	cmd.Flags().BoolVar(&source, "source", false, "print the sweep file instead, without the secrets in env")
+	cmd.Flags().BoolVar(&source, "source", false, "print the sweep file instead, without its secrets")
 	cmd.MarkFlagsMutuallyExclusive("json", "source")
 	return cmd
 }
@@ -65,8 +65,7 @@ func (a *commands) printSweepFile(ctx context.Context, sweep string) error {
 		return err
 	}
 	defer cl.Close()
-	source, _ := spec.RedactSecrets(st.Source)
-	_, err = a.Stdout.Write(source)
+	_, err = a.Stdout.Write(spec.RedactSecrets(st.Source))
 	return err
 }
 

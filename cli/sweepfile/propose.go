@@ -150,8 +150,24 @@ func fileStem(program string) string {
 	return strings.TrimSuffix(filepath.Base(program), filepath.Ext(program))
 }
 
+// modeFor returns the mode of a sweep file that swath saves: with a secret, only its owner may read it.
+func modeFor(source []byte) os.FileMode {
+	if len(spec.SecretsIn(source)) > 0 {
+		return 0o600
+	}
+	return 0o644
+}
+
+// Rewrite replaces the content of a sweep file.
+func Rewrite(path string, source []byte) error {
+	if modeFor(source) == 0o600 {
+		return fileio.ReplacePrivate(path, source)
+	}
+	return fileio.Replace(path, source)
+}
+
 func writeNewFile(file string, source []byte) error {
-	f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, modeFor(source))
 	if err != nil {
 		return fmt.Errorf("write the sweep file: %w", err)
 	}

@@ -135,7 +135,7 @@ func (s *artifactService) ListArtifacts(r *pb.ListArtifactsRequest, stream grpc.
 }
 
 func (s *artifactService) ReadArtifact(r *pb.ReadArtifactRequest, stream grpc.ServerStreamingServer[pb.ReadArtifactResponse]) error {
-	f, err := s.c.Files.Artifacts.Open(sweeps.TrialKey{Sweep: sweeps.SweepID(r.GetSweepId()), Index: r.GetIndex()}, r.GetName())
+	f, err := s.c.OpenArtifact(stream.Context(), sweeps.TrialKey{Sweep: sweeps.SweepID(r.GetSweepId()), Index: r.GetIndex()}, r.GetName())
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -48,21 +49,19 @@ func (s *codeService) FindData(ctx context.Context, r *pb.FindDataRequest) (*pb.
 }
 
 func (s *codeService) GetSourceText(ctx context.Context, r *pb.GetSourceTextRequest) (*pb.GetSourceTextResponse, error) {
-	if r.GetAttempt() != nil {
-		ref := wire.RefFromProto(r.GetAttempt())
-		text, run, err := s.c.AttemptSourceText(ref)
-		if err != nil {
-			return nil, err
-		}
-		sw, err := s.c.SweepRecord(ref.Sweep)
-		if err != nil {
-			return nil, err
-		}
-		run = coordinator.TrialForReader(ctx, sw, &sweeps.Trial{Run: run}).Run
-		return &pb.GetSourceTextResponse{Text: wire.SourceTextToProto(text), Run: wire.ProvenanceToProto(run)}, nil
+	sw, err := s.c.SweepRecord(sweeps.SweepID(cmp.Or(r.GetAttempt().GetSweepId(), r.GetSweep())))
+	if err != nil {
+		return nil, err
 	}
-	text, err := s.c.SourceText(r.GetSweep())
-	return &pb.GetSourceTextResponse{Text: wire.SourceTextToProto(text)}, err
+	var text sweeps.SourceText
+	var run *sweeps.Provenance
+	if r.GetAttempt() != nil {
+		text, run, err = s.c.AttemptSourceText(wire.RefFromProto(r.GetAttempt()))
+	} else {
+		text, err = s.c.SourceText(string(sw.ID))
+	}
+	text, run = s.c.SourceTextForReader(ctx, sw, text), s.c.TrialForReader(ctx, sw, &sweeps.Trial{Run: run}).Run
+	return &pb.GetSourceTextResponse{Text: wire.SourceTextToProto(text), Run: wire.ProvenanceToProto(run)}, err
 }
 
 func (s *codeService) CompareCode(_ context.Context, r *pb.CompareCodeRequest) (*pb.CompareCodeResponse, error) {
@@ -79,7 +78,7 @@ func (s *codeService) receiveCode(stream grpc.BidiStreamingServer[pb.UploadCodeR
 	if begin.GetSweepId() == "" {
 		return fmt.Errorf("%w: the first message of an upload must specify the sweep and describe the directory", sweeps.ErrInvalid)
 	}
-	if err := s.c.CheckSweepID(withCallingUser(stream.Context()), sweeps.SweepID(begin.GetSweepId())); err != nil {
+	if err := s.c.CheckSweepID(stream.Context(), sweeps.SweepID(begin.GetSweepId())); err != nil {
 		return err
 	}
 	u, err := s.c.Files.BeginDataUpload(stream.Context(), sweeps.SweepID(begin.GetSweepId()), begin.GetCode().GetDigest(), begin.GetCode().GetSize())

@@ -45,7 +45,7 @@ func (s *sweepService) queryWithExtraColumns(ctx context.Context, r *pb.QueryTri
 	isAskedFor := extras.AllMetrics || extras.Config != nil
 	isJoint := len(sources) > 1 // a name may be known in only some of the sweeps
 	if isAskedFor || isJoint || !q.IsValidFor(data, r.GetShow()) || slices.ContainsFunc(namesInQuery, data.Fields.IsShadowable) {
-		if data, err = s.addExtraColumns(data, sources, records, extras); err != nil {
+		if data, err = s.addExtraColumns(ctx, data, sources, records, extras); err != nil {
 			return nil, err
 		}
 		unknown := slices.DeleteFunc(slices.Clone(namesInQuery), data.Fields.HasColumn)
@@ -53,7 +53,7 @@ func (s *sweepService) queryWithExtraColumns(ctx context.Context, r *pb.QueryTri
 			for _, word := range unknown {
 				extras.Config = append(extras.Config, strings.TrimPrefix(word, sweeps.ConfigPrefix))
 			}
-			if data, err = s.addExtraColumns(data, sources, records, extras); err != nil {
+			if data, err = s.addExtraColumns(ctx, data, sources, records, extras); err != nil {
 				return nil, err
 			}
 		}
@@ -123,9 +123,10 @@ func (s *sweepService) unsweptParameterHints(namesInQuery, params []string, sour
 }
 
 // addExtraColumns adds extras to the sources, and returns their dataset. That is still data if no trial has any.
-func (s *sweepService) addExtraColumns(data *results.Dataset, sources []results.Source, records []*sweeps.Sweep, extras coordinator.Extras) (*results.Dataset, error) {
+func (s *sweepService) addExtraColumns(ctx context.Context, data *results.Dataset, sources []results.Source, records []*sweeps.Sweep, extras coordinator.Extras) (*results.Dataset, error) {
 	added := false
 	for i, sw := range records {
+		extras.Secrets = s.c.SecretsToHide(ctx, sw)
 		batches, err := s.c.ColumnsWithExtras(sw, extras)
 		if err != nil {
 			return nil, err

@@ -43,7 +43,7 @@ func (s *importService) ImportSweep(stream grpc.ClientStreamingServer[pb.ImportS
 			return err
 		}
 	}
-	st, err := s.c.Import(withCallingUser(stream.Context()), in)
+	st, err := s.c.Import(stream.Context(), in)
 	if err != nil {
 		return err
 	}

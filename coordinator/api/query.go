@@ -7,7 +7,6 @@ import (
 
 	"google.golang.org/grpc"
 
-	"swath/coordinator"
 	pb "swath/proto/swath/v1"
 	"swath/proto/wire"
 	"swath/results"
@@ -19,7 +18,7 @@ import (
 type queryStream = grpc.ServerStreamingServer[pb.QueryTrialsResponse]
 
 func (s *sweepService) QueryTrials(r *pb.QueryTrialsRequest, stream queryStream) error {
-	sources, records, err := s.loadQuerySources(r)
+	sources, records, err := s.loadQuerySources(stream.Context(), r)
 	if err != nil {
 		return err
 	}
@@ -51,7 +50,7 @@ func (s *sweepService) QueryTrials(r *pb.QueryTrialsRequest, stream queryStream)
 }
 
 // loadQuerySources returns the sweeps that a question is about, and their records.
-func (s *sweepService) loadQuerySources(r *pb.QueryTrialsRequest) (list []results.Source, records []*sweeps.Sweep, err error) {
+func (s *sweepService) loadQuerySources(ctx context.Context, r *pb.QueryTrialsRequest) (list []results.Source, records []*sweeps.Sweep, err error) {
 	names := r.GetSweeps()
 	if len(names) == 0 {
 		names = []string{r.GetSweep()}
@@ -65,7 +64,7 @@ func (s *sweepService) loadQuerySources(r *pb.QueryTrialsRequest) (list []result
 		if err != nil {
 			return nil, nil, err
 		}
-		batches, err := s.c.Columns(string(sw.ID))
+		batches, err := s.c.ColumnsWithout(sw, s.c.SecretsToHide(ctx, sw))
 		if err != nil {
 			return nil, nil, err
 		}
@@ -153,7 +152,7 @@ func (s *sweepService) FindTrials(ctx context.Context, r *pb.FindTrialsRequest) 
 		if err != nil {
 			return nil, err
 		}
-		t = coordinator.TrialForReader(ctx, sw, t)
+		t = s.c.TrialForReader(ctx, sw, t)
 		p := wire.TrialToProto(t)
 		p.Run = wire.ProvenanceToProto(t.Run)
 		p.Past = wire.ConvertAll(t.Past, wire.PastAttemptToProto)

@@ -86,7 +86,7 @@ func (s *Server) serveArtifact(w http.ResponseWriter, r *http.Request, c *coordi
 			return cmp.Or(err, fmt.Errorf("%w: trial %d has no artifact %q", sweeps.ErrNotFound, t.Index, name))
 		}
 	}
-	content, err := c.Files.Artifacts.Open(t.TrialKey, name)
+	content, err := c.OpenArtifact(r.Context(), t.TrialKey, name)
 	if err != nil {
 		return err
 	}

@@ -306,7 +306,7 @@ func (s *Server) publishSweepProgress(ctx context.Context, c *coordinator.Coordi
 			}
 			missed = false
 			last = p.Sweep
-			b, err := json.Marshal(m)
+			b, err := marshalWithout(m, c.SecretsOf(p.Sweep))
 			if err != nil {
 				return err
 			}

@@ -44,13 +44,13 @@ import (
 type right string
 
 const (
-	anybody   right = "worker viewer researcher user admin"
-	reads     right = "viewer researcher user admin"
-	readsCode right = "researcher user admin"
-	submits   right = "researcher user admin (as the caller)"
-	changes   right = "owner user admin" // the owner is a researcher
-	uploads   right = "owner user admin (without an audit entry)"
-	transfers right = "user admin"
+	anybody   right = "worker viewer researcher admin"
+	reads     right = "viewer researcher admin"
+	readsCode right = "researcher admin"
+	submits   right = "researcher admin (as the caller)"
+	changes   right = "owner admin" // the owner is a researcher
+	uploads   right = "owner admin (without an audit entry)"
+	transfers right = "admin (with an audit entry)"
 	manages   right = "admin"
 	works     right = "worker"
 )
@@ -80,11 +80,16 @@ const (
 
 // calls has every gRPC method, without its package, and every HTTP route.
 var calls = map[string][]attempt{
-	"SweepService/ListSweeps":   {{reads, `{}`, ended}},
-	"SweepService/GetSweep":     {{reads, ofSweep, ended}},
-	"SweepService/WatchSweep":   {{reads, ofSweep, ended}},
-	"SweepService/ListTrials":   {{reads, ofSweep, ended}},
-	"SweepService/QueryTrials":  {{reads, ofSweep, ended}},
+	"SweepService/ListSweeps": {{reads, `{}`, ended}},
+	"SweepService/GetSweep":   {{reads, ofSweep, ended}},
+	"SweepService/WatchSweep": {{reads, ofSweep, ended}},
+	"SweepService/ListTrials": {{reads, ofSweep, ended}},
+	"SweepService/QueryTrials": {
+		{reads, ofSweep, ended},
+		{reads, `{"sweep": "SWEEP", "by_column": true}`, ended},
+		{reads, `{"sweeps": ["SWEEP"], "group_by": "db, hub_token, error", "agg": "count()"}`, ended},
+		{reads, `{"sweep": "SWEEP", "by_column": true, "show": "config.api_key"}`, ended},
+	},
 	"SweepService/ListMetrics":  {{reads, ofSweep, ended}},
 	"SweepService/FindTrials":   {{reads, `{"trials": ["SWEEP/0"]}`, ended}},
 	"SweepService/ReadSeries":   {{reads, `{"sweep": "SWEEP", "metric": "loss"}`, ended}},
@@ -140,7 +145,7 @@ var calls = map[string][]attempt{
 	"CheckpointService/ListCheckpoints":     {{reads, ofSweep, ended}},
 	"CodeService/UploadCode":                {{uploads, `{"begin": {"sweep_id": "SWEEP"}}`, ended}},
 	"CodeService/FindData":                  {{uploads, `{"sweep_id": "SWEEP"}`, ended}},
-	"CodeService/GetSourceText":             {{readsCode, ofSweep, ended}},
+	"CodeService/GetSourceText":             {{readsCode, ofSweep, ended}, {readsCode, `{"attempt": {"sweep_id": "SWEEP", "attempt": 1}}`, ended}},
 	"CodeService/CompareCode":               {{readsCode, ofSweep, ended}},
 	"CodeService/LocateData":                {{works, `{}`, ended}},
 	"ArtifactService/UploadArtifacts":       {{works, `{}`, ended}},
@@ -178,7 +183,7 @@ var calls = map[string][]attempt{
 	"GET /api/home":                                       {{reads, "", ended}},
 	"GET /api/sweeps":                                     {{reads, "", ended}},
 	"GET /api/sweeps/{sweep}":                             {{reads, "", ended}},
-	"GET /api/sweeps/{sweep}/trials":                      {{reads, "", ended}},
+	"GET /api/sweeps/{sweep}/trials":                      {{reads, "", ended}, {reads, "/api/sweeps/SWEEP/trials?format=csv", ended}},
 	"GET /api/sweeps/{sweep}/trials/{index}":              {{reads, "", ended}},
 	"GET /api/sweeps/{sweep}/columns":                     {{reads, "", ended}},
 	"GET /api/sweeps/{sweep}/match":                       {{reads, "", ended}},
@@ -195,7 +200,7 @@ var calls = map[string][]attempt{
 	"GET /api/sweeps/{sweep}/artifacts":                   {{reads, "", ended}},
 	"GET /api/sweeps/{sweep}/artifacts/{index}/{name...}": {{reads, "", ended}},
 	"GET /api/workers":                                    {{reads, "", ended}},
-	"GET /api/events":                                     {{reads, "/api/events?sweep=SWEEP", ended}},
+	"GET /api/events":                                     {{reads, "/api/events?sweep=SWEEP", ended}, {reads, "/api/events", ended}},
 	"GET /metrics":                                        {{anybody, "", ended}},
 	logoutRoute:                                           {{reads, "", ended}},
 }
@@ -239,6 +244,10 @@ func (l *lab) try(call endpoint, a attempt, sweep, owner string) {
 	t := l.t
 	what := fmt.Sprintf("%s %s on the sweep of %q", call.name, a.request, owner)
 	before, entries := l.snapshot(sweep), len(l.auditLog())
+	l.file = labFile("anna")
+	if l.role == sweeps.RoleAdmin { // an edit must keep the command
+		l.file = labFile(owner)
+	}
 	answer, err := call.send(a.request, sweep)
 	log := l.auditLog()
 	isChanged, newEntries := l.snapshot(sweep) != before, log[:len(log)-entries]
@@ -261,21 +270,107 @@ func (l *lab) try(call endpoint, a attempt, sweep, owner string) {
 	case isChanged && len(newEntries) == 0:
 		t.Errorf("%s has changed the sweep without an audit entry", what)
 	}
-	if l.role == sweeps.RoleViewer && strings.Contains(fmt.Sprint(answer, err), secret) {
-		t.Errorf("%s shows a secret to a viewer", what)
+	mustNotSee := []string{othersSecret, annasSecret}
+	switch l.role {
+	case sweeps.RoleResearcher:
+		mustNotSee = mustNotSee[:1]
+	case sweeps.RoleAdmin:
+		mustNotSee = nil
+	}
+	l.checkLacks(what, fmt.Sprint(answer, err), mustNotSee...)
+	if l.role == sweeps.RoleAdmin && showsSecretsToAdmins[call.name] && a.request == calls[call.name][0].request {
+		if !strings.Contains(answer, secretOf(owner)) {
+			t.Errorf("%s shows no secret to an admin (%v)", what, err)
+		}
+	}
+
+	// Reports and exports are made from such answers.
+	if a.needs == reads && isAllowed && !strings.Contains(call.name, " ") {
+		l.wantsNoSecrets = true
+		answer, err = call.send(a.request, sweep)
+		l.wantsNoSecrets = false
+		l.checkLacks(what+" for a report", fmt.Sprint(answer, err), othersSecret, annasSecret)
 	}
 }
 
-// secret is a part of every planted secret.
-const secret = "planted"
+func (l *lab) checkLacks(what, answer string, secrets ...string) {
+	for _, secret := range secrets {
+		if at := strings.Index(answer, secret); at >= 0 {
+			l.t.Errorf("%s shows a secret: %q", what, answer[max(0, at-60):min(len(answer), at+30)])
+		}
+	}
+}
 
-const labFile = `method: grid
-command: [train, "${args}"]
+// showsSecretsToAdmins has calls that prove that the secrets are planted.
+var showsSecretsToAdmins = map[string]bool{
+	"SweepService/GetSweep": true, "SweepService/ListTrials": true, "SweepService/QueryTrials": true, "SweepService/FindTrials": true,
+	"SweepService/ReadLog": true, "SweepService/ExplainTrial": true, "CodeService/GetSourceText": true, "ArtifactService/ReadArtifact": true,
+	"GET /api/sweeps/{sweep}/log/{index}": true, "GET /api/sweeps/{sweep}/trials/{index}": true, "GET /api/sweeps/{sweep}/artifacts/{index}/{name...}": true,
+}
+
+// One of these is a part of every planted secret.
+const annasSecret, othersSecret = "0ofAnna", "0ofOthers"
+
+func secretOf(owner string) string {
+	if owner == "anna" {
+		return annasSecret
+	}
+	return othersSecret
+}
+
+// secretForms has a text for each form of secret. PLACE makes the secrets of each place different, so that no other place hides them.
+var secretForms = []string{
+	"hf_SECRETPLACEaaaaaaaaaaaaaaaaaaaa",
+	"https://ben:SECRETPLACE1@git.example.org/tools.git",
+	"https://data.example.org/set?token=SECRETPLACE2",
+	"Server=db;Password=SECRETPLACE3",
+	"https://hooks.slack.com/services/SECRETPLACE4",
+	"wandb login SECRETPLACE5",
+}
+
+var places = []string{"env", "setup", "command", "constant", "varied", "code", "config"}
+
+// planted returns each form of secret for some places, separated by spaces.
+func planted(owner string, places ...string) string {
+	var texts []string
+	for _, place := range places {
+		texts = append(texts, strings.NewReplacer("SECRET", secretOf(owner), "PLACE", place).Replace(strings.Join(secretForms, " ")))
+	}
+	return strings.Join(texts, " ")
+}
+
+// namedSecrets are the secrets of labFile and labCode that only their names show.
+const namedSecrets = "SECRET-env SECRET-setup SECRET-option SECRET-constant SECRET-config"
+
+func labFile(owner string) string {
+	return strings.ReplaceAll(fmt.Sprintf(`method: grid
+command: [python, train.py, --config, config.yaml, --password, SECRET-option, %q, "${args}"]
 metric: {name: loss, goal: minimize}
-env: {HF_TOKEN: planted-in-env}
-setup: export DB_PASSWORD=planted-in-setup
-parameters: {x: {values: [1, 2]}}
-`
+env: {HF_TOKEN: SECRET-env, SOURCES: %q}
+setup: [export DB_PASSWORD=SECRET-setup, %q]
+parameters:
+  x: {values: [1, 2]}
+  hub_token: {value: SECRET-constant}
+  sources: {value: %q}
+  db: {values: [%q, local]}
+zip: [[x, db]]
+`, planted(owner, "command"), planted(owner, "env"), planted(owner, "setup"), planted(owner, "constant"), planted(owner, "varied")), "SECRET", secretOf(owner))
+}
+
+func labCode(owner string) sweeps.SourceText {
+	script := fmt.Sprintf("import argparse, yaml\np = argparse.ArgumentParser()\np.add_argument('--config')\nyaml.safe_load(open(p.parse_args().config))\nrun(%q)\n", planted(owner, "code"))
+	config := fmt.Sprintf("api_key: %s-config\nsources: %q\n", secretOf(owner), planted(owner, "config"))
+	return sweeps.SourceText{ID: "text", Version: "v", Files: []sweeps.SourceFile{
+		{Path: "train.py", Text: script}, {Path: "config.yaml", Text: config},
+		{Path: "sweep.yaml", Text: labFile(owner), Role: sweeps.FileOfProject},
+		{Path: "kaggle.json", Text: secretOf(owner) + "-file", Role: sweeps.FileOfProject},
+	}}
+}
+
+// printed is what a careless script prints and saves: all its secrets.
+func printed(owner string) string {
+	return planted(owner, places...) + " " + strings.ReplaceAll(namedSecrets, "SECRET", secretOf(owner))
+}
 
 // lab is a coordinator with both APIs, and a member who calls them.
 type lab struct {
@@ -287,11 +382,18 @@ type lab struct {
 	conn     *grpc.ClientConn
 	pages    *web.Server
 	identity *x509.Certificate
+
+	file           string // the sweep file in the current request
+	wantsNoSecrets bool
 }
 
 func labSweep(id, owner string, state sweeps.SweepState) (*sweeps.Sweep, []*sweeps.Trial) {
 	begun := time.Now().Add(-time.Hour)
-	sw := &sweeps.Sweep{ID: sweeps.SweepID(id), Name: id, By: owner, Source: []byte(labFile), File: "s.yaml", State: state, Created: begun, Next: 1}
+	sw := &sweeps.Sweep{ID: sweeps.SweepID(id), Name: id, By: owner, Source: []byte(labFile(owner)), File: "s.yaml", State: state, Created: begun, Next: 1}
+	sw.Code = sweeps.Code{Version: "v", Sources: "text"}
+	if state == paused {
+		sw.Reason = printed(owner)
+	}
 	if state != running && state != paused {
 		sw.State, sw.Next, sw.Ended = ended, 2, begun.Add(time.Minute)
 	}
@@ -300,9 +402,13 @@ func labSweep(id, owner string, state sweeps.SweepState) (*sweeps.Sweep, []*swee
 	for i := range sw.Next {
 		trials = append(trials, &sweeps.Trial{
 			TrialKey: sweeps.TrialKey{Sweep: sw.ID, Index: i}, ID: sweeps.TrialID(fmt.Sprintf("%016x", i+1)), State: sweeps.TrialFinished, Attempt: 1,
-			Params: sweeps.Params{"x": i + 1}, WorkerName: "box", Started: begun, Ended: begun.Add(time.Second), Outcome: sweeps.Outcome{Class: sweeps.ClassOK},
+			Params:     sweeps.Params{"x": i + 1, "hub_token": secretOf(owner) + "-constant", "sources": planted(owner, "constant"), "db": []string{planted(owner, "varied"), "local"}[i]},
+			WorkerName: "box", Started: begun, Ended: begun.Add(time.Second), Outcome: sweeps.Outcome{Class: sweeps.ClassOK, Message: printed(owner)},
 			Metrics: map[string]sweeps.Summary{"loss": sweeps.Summary{}.Add(sweeps.Point{Metric: "loss", Value: float64(i)})},
-			Run:     &sweeps.Provenance{ID: "r", Command: []string{"env", "HF_TOKEN=planted-in-env", "train"}, Env: []string{"HF_TOKEN=planted-in-env", "DB_PASSWORD=planted-in-setup"}},
+			Run: &sweeps.Provenance{
+				ID: "r", Code: "v", Files: &sweeps.RunFiles{Sources: "text"}, Env: []string{"DB_PASSWORD=" + secretOf(owner) + "-setup"},
+				Command: []string{"env", "HF_TOKEN=" + secretOf(owner) + "-env", "train", "--password", secretOf(owner) + "-option", planted(owner, "command"), "${args}"},
+			},
 		})
 	}
 	return sw, trials
@@ -338,13 +444,20 @@ func newLab(t *testing.T, role sweeps.Role) *lab {
 		}
 	}
 	l.must(l.store.Commit(records))
+	logs, artifacts := &storetest.MemLogs{}, &storetest.MemArtifacts{}
+	for _, sw := range records.Sweeps {
+		ref, output := sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: sw.ID}, Attempt: 1}, printed(sw.By)
+		_, err := logs.Append(ref, "stdout", 0, []byte(output))
+		l.must(errors.Join(err, l.store.PutSourceText(sw.ID, labCode(sw.By)),
+			artifacts.Put(sweeps.Artifact{Ref: ref, Name: "a", Size: int64(len(output)), Kept: true}, strings.NewReader(output))))
+	}
 	log := slog.New(slog.DiscardHandler)
-	cfg := coordinator.Config{Dispatch: dispatch.DefaultConfig(), Log: log, Artifacts: &storetest.MemArtifacts{}, Blobs: &storetest.MemBlobs{}}
+	cfg := coordinator.Config{Dispatch: dispatch.DefaultConfig(), Log: log, Artifacts: artifacts, Blobs: &storetest.MemBlobs{}}
 	cfg.FindInBackup = func(_, name string) (files.SweepBackup, error) { return emptyBackup{sweep: backups[name]}, nil }
 	cfg.ReadOutput = func([]sweeps.MetricRule, io.Reader, io.Reader) (_ []sweeps.Point, _ map[string]sweeps.PrintedForm, _ map[string]sweeps.Hint, _ error) {
 		return
 	}
-	l.c = coordinator.New(l.store, &storetest.MemMetrics{}, &storetest.MemLogs{}, cfg)
+	l.c = coordinator.New(l.store, &storetest.MemMetrics{}, logs, cfg)
 	ctx, cancel := context.WithCancel(context.Background())
 	stopped := make(chan error, 1)
 	go func() { stopped <- l.c.Run(ctx) }()
@@ -352,7 +465,7 @@ func newLab(t *testing.T, role sweeps.Role) *lab {
 	t.Cleanup(func() { cancel(); l.must(<-stopped) })
 
 	// An edit leaves secrets in an earlier version of the file, and in the differences that the audit log has.
-	rotated := sweeps.Edit{Source: []byte(strings.ReplaceAll(labFile, "-in-setup", "-again")), File: "s.yaml"}
+	rotated := sweeps.Edit{Source: []byte(strings.ReplaceAll(labFile("ben"), othersSecret+"setup", othersSecret+"again")), File: "s.yaml"}
 	_, _, err := l.c.Edit(t.Context(), sweepOf("SweepService/GetSweep", 0, "ben"), rotated)
 	l.must(err)
 
@@ -439,17 +552,20 @@ func (l *lab) allCalls() (list []endpoint) {
 	return list
 }
 
-const editedFile = labFile + "priority: 1\n"
+const edit = "priority: 1\n"
 
 func (l *lab) sendGRPC(m protoreflect.MethodDescriptor, request, sweep string) (answer string, err error) {
 	imported := "trainer: imported\nmethod: grid\nmetric: {name: loss, goal: minimize}\nparameters: {x: {values: [1]}}\n"
-	request = strings.NewReplacer("SWEEP", sweep, "SOURCE", l.json([]byte(editedFile)), "IMPORTED", l.json([]byte(imported))).Replace(request)
+	request = strings.NewReplacer("SWEEP", sweep, "SOURCE", l.json([]byte(l.file+edit)), "IMPORTED", l.json([]byte(imported))).Replace(request)
 	in := dynamicpb.NewMessage(m.Input())
 	l.must(protojson.Unmarshal([]byte(request), in))
 
 	ctx, cancel := context.WithCancel(l.t.Context())
 	defer cancel()
 	ctx = metadata.AppendToOutgoingContext(ctx, "swath-user-bin", "ben") // only the certificate may name a member
+	if l.wantsNoSecrets {
+		ctx = wire.WithoutSecrets(ctx)
+	}
 	if l.role == sweeps.RoleResearcher && strings.HasSuffix(sweep, "ben0") {
 		ctx = metadata.AppendToOutgoingContext(ctx, "swath-confirm", "yes") // it must be refused, not asked
 	}
@@ -475,14 +591,14 @@ func (l *lab) sendGRPC(m protoreflect.MethodDescriptor, request, sweep string) (
 	}
 }
 
-// firstEvent ends a stream of events after the first one.
+// firstEvent ends a stream of events after the first one about sweeps.
 type firstEvent struct {
 	*httptest.ResponseRecorder
 	end func()
 }
 
 func (w firstEvent) Flush() {
-	if strings.Contains(w.Body.String(), "data:") {
+	if strings.Count(w.Body.String(), "data:") > 1 { // the first is a greeting
 		w.end()
 	}
 }
@@ -492,7 +608,7 @@ func (l *lab) sendHTTP(pattern, request, sweep string) (answer string, err error
 	if request == "" {
 		request = path
 	}
-	request = strings.NewReplacer("SWEEP", sweep, "{sweep}", sweep, "{index}", "0", "{name...}", "a", "SOURCE", l.json(editedFile)).Replace(request)
+	request = strings.NewReplacer("SWEEP", sweep, "{sweep}", sweep, "{index}", "0", "{name...}", "a", "SOURCE", l.json(l.file+edit)).Replace(request)
 	path, body, _ := strings.Cut(request, " ")
 	ctx, cancel := context.WithCancel(l.t.Context())
 	defer cancel()

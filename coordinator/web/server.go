@@ -222,10 +222,14 @@ func (s *Server) withCoordinator(h handler) http.Handler {
 		if err == nil {
 			defer func() { release(err == nil) }()
 			defer panics.Fatal() // release may wait for the coordinator
+			handle := func() error {
+				w = withSecretsToHide(w, r, c)
+				return h(w, r, c)
+			}
 			if isReadOnly(r) {
-				err = panics.Query(s.opt.Log, r.Pattern, func() error { return h(w, r, c) })
+				err = panics.Query(s.opt.Log, r.Pattern, handle)
 			} else {
-				err = h(w, r, c)
+				err = handle()
 			}
 		}
 		if err != nil && r.Context().Err() == nil {
@@ -286,12 +290,12 @@ type errorResponse struct {
 func writeError(w http.ResponseWriter, code int, message string) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(code)
-	_ = json.NewEncoder(w).Encode(errorResponse{message}) // if it fails, the reader has gone
+	_ = json.NewEncoder(w).Encode(errorResponse{secretsToHide(w).Hide(message)}) // if it fails, the reader has gone
 }
 
 // writeJSON sends a value as JSON.
 func writeJSON(w http.ResponseWriter, v any) error {
-	b, err := json.Marshal(v)
+	b, err := marshalWithout(v, secretsToHide(w))
 	if err != nil {
 		return err
 	}

@@ -103,6 +103,11 @@ func (s *Server) loadHomePage(ctx context.Context, c *coordinator.Coordinator) (
 	for _, st := range list {
 		one := summaryOf(st)
 		one.WaitReason = describeWait(ctx, c, st)
+		for _, text := range []*string{&one.Reason, &one.WaitReason, &one.Outage.Error} {
+			if *text != "" { // finding the secrets reads the sweep's code
+				*text = c.SecretsOf(st.Sweep).Hide(*text)
+			}
+		}
 		h.Sweeps = append(h.Sweeps, one)
 	}
 	lost, err := c.LostWorkers(ctx)
@@ -183,7 +188,7 @@ type sweepDetails struct {
 	Method      string                 `json:"method"`
 	Trainer     string                 `json:"trainer,omitempty"` // empty for a script
 	File        string                 `json:"file"`
-	Source      string                 `json:"source"`  // the sweep file, without keys in env
+	Source      string                 `json:"source"`  // the sweep file, without secrets
 	FileVersion int                    `json:"edition"` // the version of the file, from 1
 	Parameters  []parameter            `json:"parameters"`
 	Goals       map[string]sweeps.Goal `json:"goals"`    // of the metrics that have one
@@ -262,9 +267,8 @@ func (s *Server) serveSweepDetails(w http.ResponseWriter, r *http.Request, c *co
 	if err != nil {
 		return err
 	}
-	source, _ := spec.RedactSecrets(st.Source)
 	d := sweepDetails{
-		sweepSummary: summaryOf(st), File: st.File, Source: string(source), FileVersion: len(st.Versions) + 1,
+		sweepSummary: summaryOf(st), File: st.File, Source: string(spec.RedactSecrets(st.Source)), FileVersion: len(st.Versions) + 1,
 		Notes: append([]string{}, st.AllWarnings.Notes()...), Warnings: apijson.FromWarnings(st.AllWarnings),
 		Parameters: []parameter{}, Goals: map[string]sweeps.Goal{}, IsAmbiguous: len(st.MayBe) > 0, WaitReasons: []string{}, Alive: c.IsRunning(),
 	}

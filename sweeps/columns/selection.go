@@ -1,6 +1,10 @@
 package columns
 
-import "fmt"
+import (
+	"fmt"
+	"maps"
+	"slices"
+)
 
 // lastValueSpace returns the column that holds the values of a column with AsLast.
 func lastValueSpace(s Space) Space {
@@ -44,4 +48,36 @@ func (b *Batch) SelectColumns(wanted func(Key) bool) ([]byte, error) {
 		}
 	}
 	return p, nil
+}
+
+// HasText reports whether a string among the parameters or the errors of the trials satisfies match. A list counts with each of its items.
+// It also returns true if the batch cannot be read.
+func (b *Batch) HasText(match func(string) bool) bool {
+	var matches func(v any) bool
+	matches = func(v any) bool {
+		switch v := v.(type) {
+		case string:
+			return match(v)
+		case []any:
+			return slices.ContainsFunc(v, matches)
+		case map[string]any:
+			return matches(slices.Collect(maps.Values(v)))
+		}
+		return false
+	}
+	for _, h := range b.heads {
+		if h.Kinds&(Text|List) == 0 && h.Key != (Key{Field, Error}) {
+			continue
+		}
+		c, err := b.Column(h.Key, nil)
+		if err != nil || matches(c.Dictionary) {
+			return true
+		}
+		for row := 0; row < b.rows && !c.HasDictionary(); row++ {
+			if matches(c.Value(row)) {
+				return true
+			}
+		}
+	}
+	return false
 }

@@ -47,25 +47,30 @@ func (n Names) expandText(text string) string {
 
 // ExpandParams returns parameters with the macros in their texts replaced, as in save_path: ${artifacts}/model.
 func (n Names) ExpandParams(p sweeps.Params) sweeps.Params {
-	return n.expandValue(map[string]any(p)).(map[string]any)
+	return mapStrings(p, n.expandText)
 }
 
-func (n Names) expandValue(v any) any {
+// mapStrings returns a copy of parameters in which change has replaced each string.
+func mapStrings(p sweeps.Params, change func(string) string) sweeps.Params {
+	return mapValue(map[string]any(p), change).(map[string]any)
+}
+
+func mapValue(v any, change func(string) string) any {
 	switch v := v.(type) {
 	case string:
-		return n.expandText(v)
+		return change(v)
 	case []any:
-		filled := make([]any, len(v))
+		changed := make([]any, len(v))
 		for i, item := range v {
-			filled[i] = n.expandValue(item)
+			changed[i] = mapValue(item, change)
 		}
-		return filled
+		return changed
 	case map[string]any:
-		filled := make(map[string]any, len(v))
+		changed := make(map[string]any, len(v))
 		for name, value := range v {
-			filled[name] = n.expandValue(value)
+			changed[name] = mapValue(value, change)
 		}
-		return filled
+		return changed
 	}
 	return v
 }

@@ -1,8 +1,6 @@
 package spec
 
 import (
-	"strings"
-
 	"swath/sweeps/command"
 )
 
@@ -26,7 +24,7 @@ func (d *decoder) decodeCodeAndSetup(s *Spec, given keyLookup) {
 		key := k.name
 		// env names its variable, and a description runs nothing. The file is checked once, and not again for each item of include.
 		isCheckedHere := key != "env" && key != "description" && d.fixedValues == nil
-		if n, ok := given(key); ok && isCheckedHere && strings.Contains(formatInline(n), command.RedactedValue) {
+		if n, ok := given(key); ok && isCheckedHere && command.HasPlaceholder(formatInline(n)) {
 			d.submitErrorf(n, "a secret in %s was redacted when this file was displayed; hint: write its value in place of %s", key, command.RedactedValue)
 		}
 	}

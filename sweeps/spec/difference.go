@@ -53,19 +53,14 @@ func formatRedacted(s command.Secrets, key string, n *yaml.Node) string {
 	if n == nil {
 		return ""
 	}
-	if name, variable := strings.CutPrefix(key, "env."); variable && command.LooksLikeSecret(name, n.Value) {
-		return command.RedactedValue
-	}
 	n = flowStyleForDisplay(n)
-	for _, v := range envEntries(n) {
-		if key == "env" && command.LooksLikeSecret(v.key, v.value.Value) {
-			v.value.Value = command.RedactedValue
+	top, name, _ := strings.Cut(key, ".")
+	for _, v := range valuesAt(valuePlace{top, name}, n) { // YAML's escapes would disguise the secrets
+		if shown := v.hide(s); shown != v.node.Value {
+			v.node.Value, v.node.Tag = shown, "!!str"
 		}
 	}
-	for _, item := range itemsOf(n) { // YAML's escapes would disguise them
-		item.Value = s.Hide(item.Value)
-	}
-	return s.Hide(formatInline(n))
+	return formatInline(n)
 }
 
 // formatInline writes a value as YAML on one line.

@@ -10,6 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"swath/sweeps"
+	"swath/sweeps/command"
 )
 
 // trainingKeys are the keys that say how a trial runs and what it records. All others choose, stop or rank the trials of a search.
@@ -66,7 +67,7 @@ func (s *Spec) finalModelMetrics(metrics *yaml.Node) *yaml.Node {
 
 // singleConfigurationSpace returns a search space whose only configuration has a trial's parameters, and the file's other constants.
 func (s *Spec) singleConfigurationSpace(params sweeps.Params) *yaml.Node {
-	params = s.withoutOutputPaths(params)
+	params = s.withOwnSecrets(s.withoutOutputPaths(params))
 	computed, _ := s.overrideParams(params, nil) // after an error, every expression is replaced by the trial's value
 	space := flowStyleCopy(nil)
 	for _, p := range s.Space.params {
@@ -94,6 +95,29 @@ func (s *Spec) singleConfigurationSpace(params sweeps.Params) *yaml.Node {
 	}
 	s.addConstants(space, nil, params.Without(s.Space.names()...))
 	return space
+}
+
+// withOwnSecrets returns the parameters of a colleague's trial with this file's values in place of the hidden ones. If it has no such value,
+// the placeholder stays, so that the file is refused.
+func (s *Spec) withOwnSecrets(params sweeps.Params) sweeps.Params {
+	own := map[string]any{}
+	secrets := SecretsIn(s.source)
+	hide := func(value any) string { return string(secrets.HideInParams(sweeps.Params{"": value}).JSON()) }
+	for _, p := range s.Space.params {
+		value, _ := params.Get(p.name())
+		if !command.HasPlaceholder(sweeps.FormatValue(value)) {
+			continue
+		}
+		for _, candidate := range slices.Concat(p.values, p.includeValues) {
+			if p.dist == Constant || hide(candidate) == hide(value) {
+				own[p.name()] = candidate
+			}
+		}
+	}
+	if restored, err := s.overrideParams(params, own); err == nil && command.HasPlaceholder(string(params.JSON())) {
+		return restored // it also has the expressions that use them
+	}
+	return params
 }
 
 // addConstants adds values that the file lacks, such as the seed of repeat, to the group at path.

@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -9,115 +10,157 @@ import (
 	"swath/sweeps/command"
 )
 
-// SecretsIn returns the secrets of sweep files.
-func SecretsIn(sources ...[]byte) (found command.Secrets) {
-	for _, source := range sources {
-		for _, v := range envAndSetup(new(decoder).parseDocument(source)) {
-			if v.key == setupItem {
-				found = append(found, command.SecretsOf(nil, v.value.Value)...)
-			} else {
-				found = append(found, command.SecretsOf(map[string]string{v.key: v.value.Value})...)
+// fileValue is a scalar of a sweep file, with the context that decides whether it is a secret.
+type fileValue struct {
+	valuePlace
+	node     *yaml.Node
+	isListed bool // among several values, of which trials get one
+}
+
+// valuePlace identifies the same values in the next version of a file.
+type valuePlace struct {
+	key  string // at the top level
+	name string // of the variable, the parameter, or the option before it in command
+}
+
+// fileValues returns all scalars of a file in their order, also those that do not count, because the file names them again.
+func fileValues(root *yaml.Node) []fileValue { return valuesAt(valuePlace{}, root) }
+
+func valuesAt(place valuePlace, root *yaml.Node) (list []fileValue) {
+	var walk func(v fileValue)
+	walk = func(v fileValue) {
+		v.node = resolveAlias(v.node)
+		items := v.node.Content
+		if v.node.Kind == yaml.ScalarNode {
+			list = append(list, v)
+		}
+		for i, item := range items {
+			inner, previous := v, resolveAlias(items[max(i-1, 0)]).Value
+			inner.node = item
+			switch isSequence := v.node.Kind == yaml.SequenceNode; {
+			case isSequence && v.key == "command" && i > 0 && strings.HasPrefix(previous, "-") && !strings.HasPrefix(item.Value, "-"):
+				inner.name = previous
+			case isSequence:
+				inner.isListed = v.isListed || len(items) > 1
+			case i%2 == 0:
+				continue
+			case v.key == "":
+				inner.key = previous
+			case v.key == "env" || (previous != "value" && previous != "values"):
+				inner.name = previous
 			}
+			walk(inner)
 		}
 	}
-	return found
-}
-
-// RedactSecrets returns a sweep file for others to read: without its secrets. names has their names.
-func RedactSecrets(source []byte) (shown []byte, names []string) {
-	secrets := SecretsIn(source)
-	shown = replaceValues(source, func(name string, n *yaml.Node) *yaml.Node {
-		if name == setupItem {
-			return withValue(n, secrets.Hide(n.Value))
-		}
-		if !command.LooksLikeSecret(name, n.Value) {
-			return nil
-		}
-		return &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: command.RedactedValue, Style: yaml.DoubleQuotedStyle}
-	})
-	for _, v := range secrets {
-		names = append(names, v.Name)
-	}
-	slices.Sort(names)
-	return []byte(secrets.Hide(string(shown))), slices.Compact(names)
-}
-
-// RestoreSecrets puts the values back that RedactSecrets has removed from a file. before is the whole file.
-func RestoreSecrets(source, before []byte) []byte {
-	known := map[string]*yaml.Node{}
-	var setup []string
-	for _, v := range envAndSetup(new(decoder).parseDocument(before)) {
-		known[v.key] = v.value
-		if v.key == setupItem {
-			setup = append(setup, v.value.Value)
-		}
-	}
-	source = replaceValues(source, func(name string, n *yaml.Node) *yaml.Node {
-		if name == setupItem {
-			return withValue(n, command.SecretsOf(nil, setup...).RestoreAssignments(n.Value))
-		}
-		if n.Value != command.RedactedValue {
-			return nil
-		}
-		return known[name]
-	})
-
-	// A value that the user has replaced must not return elsewhere, where nothing would hide it any longer.
-	current := SecretsIn(source)
-	kept := slices.DeleteFunc(SecretsIn(before), func(v command.Secret) bool { return !slices.Contains(current, v) })
-	source = replaceValues(source, func(name string, n *yaml.Node) *yaml.Node {
-		if name != setupItem {
-			return nil
-		}
-		return withValue(n, kept.RestoreLines(n.Value, strings.Join(setup, "\n")))
-	})
-	return []byte(kept.RestoreLines(string(source), string(before)))
-}
-
-// withValue returns a copy of a scalar with another value; nil if the value is the same.
-func withValue(n *yaml.Node, value string) *yaml.Node {
-	if value == n.Value {
-		return nil
-	}
-	return &yaml.Node{Kind: n.Kind, Tag: n.Tag, Value: value, Style: n.Style}
-}
-
-// setupItem is the key of an item of setup among the variables of env, none of which has this name.
-const setupItem = "="
-
-// envAndSetup returns the variables of env and the items of setup, in the file's order.
-func envAndSetup(root *yaml.Node) (list []entry) {
-	for i := 0; root != nil && i+1 < len(root.Content); i += 2 {
-		switch value := root.Content[i+1]; resolveAlias(root.Content[i]).Value {
-		case "env":
-			list = append(list, envEntries(value)...)
-		case "setup":
-			for _, item := range itemsOf(resolveAlias(value)) {
-				list = append(list, entry{key: setupItem, value: item})
-			}
-		}
+	if root != nil {
+		walk(fileValue{valuePlace: place, node: root})
 	}
 	return list
 }
 
-// replaceValues replaces the values of env and setup for which replacement returns another value. The rest of the file stays as it is, unless
+func (v fileValue) isSecretVariable() bool {
+	return v.key == "env" && command.LooksLikeSecret(v.name, v.node.Value)
+}
+
+func (v fileValue) hide(secrets command.Secrets) string {
+	if v.isSecretVariable() {
+		return command.RedactedValue
+	}
+	return secrets.Hide(v.node.Value)
+}
+
+// SecretsIn returns the secrets of sweep files.
+func SecretsIn(sources ...[]byte) command.Secrets {
+	var constant, varied command.Secrets
+	var public []string // others need these names and values for their queries
+	for _, source := range sources {
+		d := &decoder{}
+		for _, v := range fileValues(d.parseDocument(source)) {
+			switch text := v.node.Value; {
+			case v.key == "env":
+				constant = append(constant, command.SecretsOf(map[string]string{v.name: text})...)
+			case v.key == "setup":
+				constant = append(constant, command.SecretsOf(nil, text)...)
+			case v.key == "command":
+				constant = slices.Concat(constant, command.SecretsInValue(v.name, text), command.SecretsInCommand(text))
+			case v.isListed || slices.Contains([]string{"name", "metric", "metrics"}, v.key):
+				found := command.SecretsByForm(text)
+				varied = append(varied, found...)
+				public = append(public, v.name, found.Hide(text))
+			default:
+				constant = append(constant, command.SecretsInValue(v.name, text)...)
+				public = append(public, v.name)
+			}
+		}
+		for _, line := range d.lines {
+			if _, comment, has := strings.Cut(line, "#"); has {
+				constant = append(constant, command.SecretsInCode(comment)...)
+			}
+		}
+	}
+	return constant.Numbered(varied).ExceptIn(strings.Join(public, "\n"))
+}
+
+// RedactSecrets returns a sweep file for others to read: without its secrets.
+func RedactSecrets(source []byte) []byte { return HideInFile(source, SecretsIn(source)) }
+
+// HideInFile is [RedactSecrets] with all secrets of the file's sweep.
+func HideInFile(source []byte, secrets command.Secrets) []byte {
+	shown := replaceValues(source, func(v fileValue) *yaml.Node { return withValue(v.node, v.hide(secrets)) })
+	return []byte(secrets.Hide(string(shown)))
+}
+
+// RestoreSecrets puts the values back that RedactSecrets has removed from a file. before is the whole file.
+func RestoreSecrets(source, before []byte) []byte {
+	if !command.HasPlaceholder(string(source)) {
+		return source
+	}
+	variables, texts := map[valuePlace]*yaml.Node{}, map[valuePlace][]string{}
+	for _, v := range fileValues(new(decoder).parseDocument(before)) {
+		texts[v.valuePlace] = append(texts[v.valuePlace], v.node.Value)
+		if v.isSecretVariable() {
+			variables[v.valuePlace] = v.node
+		}
+	}
+	secrets := SecretsIn(before)
+	restored := replaceValues(source, func(v fileValue) *yaml.Node {
+		if variable := variables[v.valuePlace]; variable != nil && v.node.Value == command.RedactedValue {
+			return variable
+		}
+		return withValue(v.node, secrets.Restore(v.node.Value, strings.Join(texts[v.valuePlace], "\n")))
+	})
+	text := secrets.Restore(string(restored), string(before)) // for comments
+
+	// A value that the user has replaced must not return elsewhere, where nothing would hide it any longer.
+	return []byte(secrets.Without(SecretsIn([]byte(text))).ExceptIn(string(source)).Hide(text))
+}
+
+// withValue returns a copy of a scalar with another text; nil if the text is the same.
+func withValue(n *yaml.Node, value string) *yaml.Node {
+	if value == n.Value {
+		return nil
+	}
+	return &yaml.Node{Kind: n.Kind, Tag: "!!str", Value: value, Style: cmp.Or(n.Style, yaml.DoubleQuotedStyle)} // quotes suit any place
+}
+
+// replaceValues replaces the values for which replacement returns another value. The rest of the file stays as it is, unless
 // the place of a value cannot be found. Then the file is written anew.
-func replaceValues(source []byte, replacement func(name string, n *yaml.Node) *yaml.Node) []byte {
+func replaceValues(source []byte, replacement func(fileValue) *yaml.Node) []byte {
 	d := &decoder{}
 	root := d.parseDocument(source)
 	changed, needsRewrite := false, false
-	for _, v := range slices.Backward(envAndSetup(root)) { // the columns of earlier values stay right
-		to := replacement(v.key, v.value)
+	for _, v := range slices.Backward(fileValues(root)) { // the columns of earlier values stay right
+		to := replacement(v)
 		if to == nil {
 			continue
 		}
 		changed = true
-		if !d.replaceScalarInSource(v.value, formatInline(to)) {
+		if !d.replaceScalarInSource(v.node, formatInline(to)) {
 			needsRewrite = true
 		}
-		v.value.Value = to.Value
-		v.value.Tag = to.Tag
-		v.value.Style = to.Style
+		v.node.Value = to.Value
+		v.node.Tag = to.Tag
+		v.node.Style = to.Style
 	}
 	if !changed {
 		return source
@@ -145,24 +188,4 @@ func (d *decoder) replaceScalarInSource(n *yaml.Node, text string) bool {
 		}
 	}
 	return false
-}
-
-// envEntries returns all variables of env, also those that do not count, because the file names them again.
-func envEntries(env *yaml.Node) (list []entry) {
-	if env == nil {
-		return nil
-	}
-	env = resolveAlias(env)
-	for i := 0; i < len(env.Content); i++ {
-		item := resolveAlias(env.Content[i])
-		if env.Kind == yaml.MappingNode && i%2 == 0 {
-			continue
-		}
-		if item.Kind != yaml.ScalarNode { // a merge
-			list = append(list, envEntries(item)...)
-		} else if env.Kind == yaml.MappingNode {
-			list = append(list, entry{resolveAlias(env.Content[i-1]).Value, env.Content[i-1], item})
-		}
-	}
-	return list
 }

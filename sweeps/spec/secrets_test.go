@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"swath/sweeps"
 )
 
 func TestKeysAreLeftOut(t *testing.T) {
@@ -26,7 +28,7 @@ func TestKeysAreLeftOut(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			shown, names := RedactSecrets(source)
+			shown := RedactSecrets(source)
 			after, err := Parse(shown, "a.yaml")
 			if err != nil {
 				t.Fatalf("%v\n%s", err, shown)
@@ -40,8 +42,8 @@ func TestKeysAreLeftOut(t *testing.T) {
 			if after.Env["OMP_NUM_THREADS"] != "2" {
 				t.Errorf("OMP_NUM_THREADS is %q, want %q", after.Env["OMP_NUM_THREADS"], "2")
 			}
-			if len(names) == 0 || len(after.SubmitErrors) != len(names) {
-				t.Errorf("redacted %q with the errors %v, want at least one name, and an error for each", names, after.SubmitErrors)
+			if len(after.SubmitErrors) == 0 {
+				t.Errorf("the hidden file can be submitted:\n%s", shown)
 			}
 			again := RestoreSecrets([]byte(strings.Replace(string(shown), "[1, 2]", "[1, 3]", 1)), source)
 			restored, err := Parse(again, "a.yaml")
@@ -49,7 +51,7 @@ func TestKeysAreLeftOut(t *testing.T) {
 				t.Errorf("env is %v again, %v\n%s", restored.Env, err, again)
 			}
 			for _, d := range slices.Concat(Differences(source, []byte(rest)), Differences(source, []byte("env: {TOKEN: hf_Qq7Zr1Tt5, DB_PASSWORD: hf_Qqa}\n"+rest))) {
-				if strings.Contains(d.OldValue+d.NewValue, "hf_Qq") && d.Key != "description" {
+				if strings.Contains(d.OldValue+d.NewValue, "hf_Qq") {
 					t.Errorf("the differences have a key: %v", d)
 				}
 			}
@@ -59,8 +61,8 @@ func TestKeysAreLeftOut(t *testing.T) {
 
 func TestOtherVariablesStay(t *testing.T) {
 	source := "env: {TOKENIZERS_PARALLELISM: 'false', MAX_TOKENS: 4096, CUDA_VISIBLE_DEVICES: 0, DATA: /data/imagenet2012/train, HF_TOKEN: '${envvar:HF_TOKEN}', PASS: 2,\n  PYTORCH_CUDA_ALLOC_CONF: 'expandable_segments:True', MASTER: 'tcp://host:29500', RUN_ID: 2026-12-22_resnet50_long_training_of_the_lab}\n"
-	if shown, names := RedactSecrets([]byte(source)); len(names) > 0 || string(shown) != source {
-		t.Errorf("%q are left out", names)
+	if shown := string(RedactSecrets([]byte(source))); shown != source {
+		t.Errorf("the file becomes\n%s", shown)
 	}
 }
 
@@ -80,7 +82,7 @@ func TestSecretsOfSetupAreHiddenAndRestored(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			source := []byte(setup + rest)
-			shown, _ := RedactSecrets(source)
+			shown := RedactSecrets(source)
 			if text := fmt.Sprint(string(shown), Differences(source, []byte(rest))); strings.Contains(text, "Qq7") {
 				t.Errorf("the secret is shown:\n%s", text)
 			}
@@ -100,22 +102,19 @@ func TestAValueThatEqualsASecretSurvivesAnEdit(t *testing.T) {
 	const revision = "0123456789abcdef0123456789abcdef01234567"
 	const file = "method: grid\ncommand: [train]\nsetup:\n  - export TEXT_KEY=sentence1 REV=" + revision + "\n  - git checkout " + revision +
 		"\nparameters:\n  x: {values: [1, 2]}\n  column: {values: [sentence1, sentence2]}\n"
-	shown, _ := RedactSecrets([]byte(file))
+	shown := RedactSecrets([]byte(file))
 	edited := RestoreSecrets([]byte(strings.Replace(string(shown), "[1, 2]", "[1, 2, 3]", 1)), []byte(file))
 	if text := string(edited); strings.Contains(text, "left out") || !strings.Contains(text, "[sentence1, sentence2]") || strings.Count(text, revision) != 2 {
 		t.Errorf("the edited file is\n%s", text)
 	}
-	// A line that the user has changed cannot be restored, and must not run.
-	edited = RestoreSecrets([]byte(strings.Replace(string(shown), "sentence2", "sentence3", 1)), []byte(file))
-	s, err := Parse(edited, "s.yaml")
-	if err != nil || len(s.SubmitErrors) != 1 || !strings.Contains(s.SubmitErrors[0].Message, "a secret in parameters was redacted") {
-		t.Errorf("the file with a hidden parameter is not refused for that (%v)", err)
+	if !strings.Contains(string(shown), "TEXT_KEY=(left out)") || !strings.Contains(string(shown), "[sentence1, sentence2]") {
+		t.Errorf("want the variable hidden, and the varied values visible:\n%s", shown)
 	}
 }
 
 func TestAReplacedSecretDoesNotReturn(t *testing.T) {
-	before := []byte("setup:\r\n  - export HF_TOKEN=hf_oldoldoldold\r\n  - login --token hf_oldoldoldold\r\ndescription: hf_oldoldoldold\r\n")
-	shown, _ := RedactSecrets(before)
+	before := []byte("setup:\r\n  - export HF_TOKEN=hf_oldoldoldold\r\n  - fetch hf_oldoldoldold\r\ndescription: hf_oldoldoldold\r\n")
+	shown := RedactSecrets(before)
 	if got := string(RestoreSecrets(shown, before)); strings.Count(got, "hf_oldoldoldold") != 3 {
 		t.Errorf("an unchanged file becomes\n%s", got)
 	}
@@ -127,8 +126,8 @@ func TestAReplacedSecretDoesNotReturn(t *testing.T) {
 
 func TestSetupWithoutSecretsStays(t *testing.T) {
 	source := "setup: |\n  export HF_TOKEN=$(cat ~/.token) API_KEY=\"$MY_KEY\" MAX_TOKENS=4096\n\n  pip install secretstorage==3.3.1\n"
-	if shown, names := RedactSecrets([]byte(source)); len(names) > 0 || string(shown) != source {
-		t.Errorf("%q are left out", names)
+	if shown := string(RedactSecrets([]byte(source))); shown != source {
+		t.Errorf("the file becomes\n%s", shown)
 	}
 }
 
@@ -145,5 +144,131 @@ func TestCommandRefersToSecrets(t *testing.T) {
 	got := secrets.HideInCommand([]string{"env", "DB=pg://a:Qq7@db/s", "N=4096", "t", "--login=Qq7Zr1Tt5"})
 	if want := []string{"env", "DB=${envvar:DB}", "N=4096", "t", "--login=${envvar:TOKEN}"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// Each secret contains Qq7.
+var secretForms = map[string]string{
+	"a token":             "hf_Qq7aaaaaaaaaaaaaaaaaaaaaaaaaaaaaa",
+	"a key with dashes":   "sk-proj-Qq7aaaaaaaaaaaaaaaaaaaaaaa_b-c",
+	"a password in a URL": "git+https://anna:Qq7x@git.example.org/lab/tools.git",
+	"a password with @":   "postgres://anna:Qq7@Qq7@db/runs",
+	"a token as the user": "https://Qq7aaaaaaaaaaaaaaaaaaaaaaa@errors.example.org/1",
+	"a query":             "https://data.example.org/set.tar?v=2&access_token=Qq7x",
+	"a signed URL":        "https://data.example.org/set.tar?X-Amz-Signature=Qq7x",
+	"a connection string": "AccountName=lab;AccountKey=Qq7x/Qq7+==;EndpointSuffix=example.org",
+	"a webhook":           "https://hooks.slack.com/services/T0/B0/Qq7x",
+	"a login":             "wandb login --relogin Qq7x",
+	"a login with option": "docker login -u anna -p Qq7x registry",
+	"a header":            "Authorization: Bearer Qq7aaaaaaaaaaaaaaaaaaaaaaa",
+}
+
+func TestEveryFormIsHiddenInEveryPlaceAndRestored(t *testing.T) {
+	for place, file := range map[string]string{
+		"env":       "command: [t]\nparameters: {lr: {values: [1, 2]}}\nenv: {A: 'SECRET'}\n",
+		"setup":     "command: [t]\nparameters: {lr: {values: [1, 2]}}\nsetup: |\n  pip install a\n  SECRET\n",
+		"command":   "command: [t, --a, 'SECRET']\nparameters: {lr: {values: [1, 2]}}\n",
+		"constant":  "command: [t]\nparameters: {lr: {values: [1, 2]}, a: {value: 'SECRET'}}\n",
+		"nested":    "command: [t]\nparameters: {lr: {values: [1, 2]}, a: {parameters: {b: {value: ['SECRET']}}}}\n",
+		"varied":    "command: [t]\nparameters: {lr: {values: [1, 2]}, a: {values: ['SECRET', b]}}\n",
+		"a comment": "command: [t]\nparameters: {lr: {values: [1, 2]}}\nenv: {TOKEN: Qq7x}\n# SECRET\n",
+	} {
+		for form, secret := range secretForms {
+			t.Run(form+" in "+place, func(t *testing.T) {
+				checkHiddenAndRestored(t, strings.Replace(file, "SECRET", secret, 1))
+			})
+		}
+	}
+}
+
+func TestUnambiguousNamesAreHiddenAndRestored(t *testing.T) {
+	for _, file := range []string{
+		"command: [t, --hub_token, Qq7x]\nparameters: {lr: {values: [1, 2]}}\n",
+		"command: [t, --db-password=Qq7x, wandb.api_key=Qq7y]\nparameters: {lr: {values: [1, 2]}}\n",
+		"command: [sh, -c, 't --password Qq7x --token \"Qq7aaaaaaaaaaaaaaaaa\"']\nparameters: {lr: {values: [1, 2]}}\n",
+		"command: [t]\nparameters: {lr: {values: [1, 2]}, password: {value: Qq7x}, apiKey: {values: [Qq7y]}}\n",
+		"command: [t]\nparameters: {lr: {values: [1, 2]}}\nsetup: fetch --api-key Qq7x\n",
+	} {
+		checkHiddenAndRestored(t, file)
+	}
+}
+
+func checkHiddenAndRestored(t *testing.T, file string) {
+	t.Helper()
+	source := []byte("method: grid\nmetric: {name: loss}\n" + file)
+	shown := RedactSecrets(source)
+	if text := fmt.Sprint(string(shown), Differences(source, nil)); strings.Contains(text, "Qq7") {
+		t.Errorf("the secret is shown:\n%s", text)
+	}
+	if again := RedactSecrets(shown); string(again) != string(shown) {
+		t.Errorf("hiding again changes\n%s\nto\n%s", shown, again)
+	}
+	if hidden, err := Parse(shown, "a.yaml"); err != nil || len(hidden.SubmitErrors) == 0 {
+		t.Errorf("want a file that can be read, but not submitted: %v\n%s", err, shown)
+	}
+	edit := strings.NewReplacer("[1, 2]", "[1, 3]", "install a", "install b").Replace
+	restored := RestoreSecrets([]byte(edit(string(shown))), source)
+	if len(Differences([]byte(edit(string(source))), restored)) > 0 || strings.Contains(string(restored), "left out") {
+		t.Errorf("the restored file is\n%s", restored)
+	}
+}
+
+func TestHyperparametersStayVisible(t *testing.T) {
+	const source = `# Run wandb login first, and see https://example.org/a?key=lr&page=2.
+command: [t, --eos_token, "</s>", --label_key, sentence1, --api_key_file, keys.txt, --password, "123456", --token, word]
+setup:
+  - git checkout 0123456789abcdef0123456789abcdef01234567
+  - pip install git+ssh://git@example.org/a.git && wandb login $KEY
+parameters:
+  pad_token: {value: "<|endoftext|>"}
+  revision: {value: 0123456789abcdef0123456789abcdef01234567}
+  use_auth_token: {value: true}
+  hf_token: {value: None}
+  model: {values: [hf_transformers_baseline_model, sk-learn-random-forest-classifier, task-abcdefghijklmnopqrstuvwxyz]}
+  password: {values: [letmein1, correcthorse]}
+  secret: {value: data/secret.png}
+`
+	if shown := string(RedactSecrets([]byte(source))); shown != source {
+		t.Errorf("the file becomes\n%s", shown)
+	}
+}
+
+const variedSecrets = `method: grid
+command: [t]
+metric: {name: val_loss}
+env: {MONITOR_KEY: val_loss}
+parameters:
+  db: {values: ['pg://a:Qq7x@db', 'pg://a:Qq7y@db']}
+  hub_token: {value: Qq7z}
+`
+
+func TestVariedSecretsStayDistinguishable(t *testing.T) {
+	shown := string(RedactSecrets([]byte(variedSecrets)))
+	if !strings.Contains(shown, "['pg://a:(left out 1)@db', 'pg://a:(left out 2)@db']") || !strings.Contains(shown, "{name: val_loss}") {
+		t.Errorf("the file becomes\n%s", shown)
+	}
+	edited := strings.Replace(shown, "'pg://a:(left out 1)@db', ", "", 1)
+	if got := string(RestoreSecrets([]byte(edited), []byte(variedSecrets))); !strings.Contains(got, "['pg://a:Qq7y@db']") {
+		t.Errorf("without its first value, the file becomes\n%s", got)
+	}
+}
+
+func TestFinalModelOfAColleagueGetsTheUsersSecrets(t *testing.T) {
+	theirs := SecretsIn([]byte(variedSecrets)).HideInParams(sweeps.Params{"db": "pg://a:Qq7y@db", "hub_token": "Qq7z"})
+	final, err := FinalModelFile([]byte(strings.ReplaceAll(variedSecrets, "Qq7", "own")), "a.yaml", theirs, nil)
+	if text := string(final); err != nil || !strings.Contains(text, "pg://a:owny@db") || !strings.Contains(text, "ownz") {
+		t.Errorf("the file is\n%s (%v)", text, err)
+	}
+}
+
+func TestSecretIsHiddenWhereverAStreamIsCut(t *testing.T) {
+	const log = "token=Qq7Zr1Tt5Q and Qq7Zr1Tt5Q\nQq"
+	secrets := SecretsIn([]byte("env: {HF_TOKEN: Qq7Zr1Tt5Q}"))
+	for cut := range len(log) {
+		first, heldBack := secrets.HideInStream([]byte(log[:cut]))
+		second, heldBack := secrets.HideInStream(append(heldBack, log[cut:]...))
+		if got := string(first) + string(second) + string(heldBack); got != "token=(left out) and (left out)\nQq" {
+			t.Errorf("cut at %d, the log becomes %q", cut, got)
+		}
 	}
 }

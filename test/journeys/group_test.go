@@ -14,7 +14,7 @@ method: grid
 metric: {name: loss}
 parameters: {x: {values: [VALUES]}}
 env: {HF_TOKEN: hf_planted}
-command: [sh, -c, 'until test $0 -lt 5 -o -e ~/go; do sleep 0.1; done; echo loss=$0', '${x}']
+command: [sh, -c, 'until test $0 -lt 5 -o -e ~/go; do sleep 0.1; done; echo $2 $HF_TOKEN; echo loss=$0', '${x}', --password, planted-too]
 `
 
 // Two researchers share a coordinator as in the guide to a shared server. They use one name and one path, and then one of them leaves.
@@ -43,8 +43,14 @@ func TestAGroupSharesACoordinator(t *testing.T) {
 	ben.await("swath results lr-ben | grep -q finished")
 	ben.ok("swath best lr").WantStdout(t, "x: 1").WantStderr(t, "anna", "lr-ben")
 	ben.ok("swath best lr.yaml").WantStdout(t, "x: 3")
-	if o := ben.ok("swath explain lr/0"); strings.Contains(o.Out, "hf_planted") {
-		t.Errorf("Ben reads Anna's secret:\n%s", o.Out)
+	anna.ok("swath logs lr/0").WantStdout(t, "planted-too hf_planted")
+	for m, line := range map[*machine]string{
+		ben:  "swath explain lr/0 && swath logs lr/0 && swath status lr --source",
+		anna: "swath report lr -o lr.md && cat lr.md",
+	} {
+		if o := m.ok(line); strings.Contains(o.Out, "planted") || !strings.Contains(o.Out, "(left out)") {
+			t.Errorf("want a placeholder for each of Anna's secrets:\n%s", o.Transcript())
+		}
 	}
 	ben.ok("! swath rm lr --yes")
 	ben.ok("swath pause 'l*'").WantStderr(t, "skipping 1 sweep")

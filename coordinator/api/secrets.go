@@ -1,0 +1,165 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"swath/coordinator"
+	"swath/proto/wire"
+	"swath/sweeps"
+	"swath/sweeps/command"
+	"swath/sweeps/spec"
+)
+
+// The interceptor hides the secrets of the sweeps that a request names in all its answers, so a new method or field cannot forget to.
+// A method that lists all sweeps calls withoutSecrets for each.
+
+// withReader is withCallingUser. A caller who asks for no secrets reads as nobody.
+func withReader(ctx context.Context, method string) context.Context {
+	if wire.WantsNoSecrets(ctx) && allowedRoles[method]&Viewer != 0 {
+		return coordinator.WithUser(ctx, "", sweeps.RoleViewer)
+	}
+	return withCallingUser(ctx)
+}
+
+// secretFilter hides secrets in the answers of one call.
+type secretFilter struct {
+	c      *coordinator.Coordinator
+	sweeps []*sweeps.Sweep // whose secrets the caller must not get
+}
+
+// addSweepsOf finds the sweeps that a request names. The method reports those that do not exist.
+func (f *secretFilter) addSweepsOf(ctx context.Context, request any) {
+	if coordinator.MayReadSecrets(ctx, "") { // an admin
+		return
+	}
+	var names, trials []string
+	if r, has := request.(interface{ GetSweep() string }); has && r.GetSweep() != "" {
+		names = append(names, r.GetSweep())
+	}
+	if r, has := request.(interface{ GetSweeps() []string }); has {
+		names = append(names, r.GetSweeps()...)
+	}
+	if r, has := request.(interface{ GetTrial() string }); has && names == nil && r.GetTrial() != "" {
+		trials = []string{r.GetTrial()}
+	}
+	if r, has := request.(interface{ GetTrials() []string }); has {
+		trials = r.GetTrials()
+	}
+	for _, trial := range trials {
+		if name, _, hasIndex := strings.Cut(trial, "/"); hasIndex {
+			names = append(names, name)
+		} else if t, err := f.c.FindTrial(trial); err == nil {
+			names = append(names, string(t.Sweep))
+		}
+	}
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		if sw, err := f.c.SweepRecord(sweeps.SweepID(name)); err == nil && !coordinator.MayReadSecrets(ctx, sw.By) {
+			f.sweeps = append(f.sweeps, sw)
+		}
+	}
+}
+
+func (f *secretFilter) secrets() (all command.Secrets) {
+	for i, sw := range f.sweeps {
+		if current, err := f.c.SweepRecord(sw.ID); err == nil { // an edit may add secrets during a stream
+			f.sweeps[i] = current
+		}
+		all = append(all, f.c.SecretsOf(f.sweeps[i])...)
+	}
+	return all
+}
+
+func (f *secretFilter) hideInAnswer(answer any) any {
+	if m, is := answer.(proto.Message); is {
+		return withoutSecrets(m, f.secrets())
+	}
+	return answer
+}
+
+func (f *secretFilter) hideInError(err error) error {
+	if err == nil {
+		return nil
+	}
+	return status.ErrorProto(withoutSecrets(status.Convert(err).Proto(), f.secrets()))
+}
+
+// filteredStream is a stream whose answers pass a secretFilter.
+type filteredStream struct {
+	grpc.ServerStream
+	ctx    context.Context
+	filter *secretFilter
+}
+
+// Context is part of gRPC's interface.
+func (s filteredStream) Context() context.Context { return s.ctx }
+
+// RecvMsg is part of gRPC's interface.
+func (s filteredStream) RecvMsg(m any) error {
+	err := s.ServerStream.RecvMsg(m)
+	if err == nil {
+		s.filter.addSweepsOf(s.ctx, m)
+	}
+	return err
+}
+
+// SendMsg is part of gRPC's interface.
+func (s filteredStream) SendMsg(m any) error { return s.ServerStream.SendMsg(s.filter.hideInAnswer(m)) }
+
+// withoutSecrets returns a copy of a message, because it may share its lists with cached records.
+func withoutSecrets[M proto.Message](m M, secrets command.Secrets) M {
+	if len(secrets) > 0 {
+		m = proto.CloneOf(m)
+		hideInMessage(m.ProtoReflect(), secrets)
+	}
+	return m
+}
+
+func hideInMessage(m protoreflect.Message, secrets command.Secrets) {
+	m.Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
+		switch {
+		case field.Name() == "written": // a digest would confirm a guessed secret
+			m.Clear(field)
+		case field.IsMap(): // of metrics or labels
+		case field.IsList():
+			for list, i := value.List(), 0; i < list.Len(); i++ {
+				list.Set(i, hideInValue(field, list.Get(i), secrets))
+			}
+		default:
+			m.Set(field, hideInValue(field, value, secrets))
+		}
+		return true
+	})
+}
+
+// hideInValue leaves other bytes than sweep files and JSON alone. The coordinator hides secrets in columns, logs and files when it reads them.
+func hideInValue(field protoreflect.FieldDescriptor, value protoreflect.Value, secrets command.Secrets) protoreflect.Value {
+	switch kind := field.Kind(); {
+	case kind == protoreflect.MessageKind:
+		hideInMessage(value.Message(), secrets)
+	case kind == protoreflect.StringKind:
+		return protoreflect.ValueOfString(secrets.Hide(value.String()))
+	case kind == protoreflect.BytesKind && field.Name() == "source":
+		return protoreflect.ValueOfBytes(spec.HideInFile(value.Bytes(), secrets))
+	case kind == protoreflect.BytesKind && strings.HasSuffix(string(field.Name()), "_json"):
+		return protoreflect.ValueOfBytes(secrets.HideInJSON(value.Bytes()))
+	}
+	return value
+}
+
+// checkReadsCheckpoint refuses snapshots and data to users. Their digests are public, but secrets cannot be hidden in their archives.
+func (s *checkpointService) checkReadsCheckpoint(ctx context.Context, digest string) error {
+	isUser := rolesOf(callerOf(ctx).Role)&(Viewer|User) != 0
+	if isUser && s.c.Files.IsCodeOrData(digest) {
+		return fmt.Errorf("%w: only workers and admins download the snapshot and the data of a sweep", sweeps.ErrForbidden)
+	}
+	return nil
+}
