@@ -36,34 +36,32 @@ func (c *Coordinator) SecretsToHide(ctx context.Context, sw *sweeps.Sweep) comma
 	return c.SecretsOf(sw)
 }
 
-// secretsKey has what the secrets of a sweep depend on.
+// secretsKey identifies a version of a sweep's file, or stored text, which many sweeps of an owner may share.
 type secretsKey struct {
-	sweep   sweeps.SweepID
-	edits   int
-	sources string
+	sweep          sweeps.SweepID
+	edits          int
+	owner, sources string
 }
 
 // SecretsOf returns the secrets in all versions of a sweep's file, and in its stored code.
 func (c *Coordinator) SecretsOf(sw *sweeps.Sweep) command.Secrets {
-	secrets, _ := c.secrets.Load(secretsKey{sw.ID, len(sw.Versions), sw.Code.Sources}, func() (command.Secrets, error) {
-		sources := [][]byte{sw.Source}
-		for _, v := range sw.Versions {
-			sources = append(sources, v.Source)
-		}
+	inFile, _ := c.secrets.Load(secretsKey{sweep: sw.ID, edits: len(sw.Versions)}, func() (command.Secrets, error) { return spec.SecretsOf(sw), nil })
+	// After an error, the next call reads the code again.
+	inCode, _ := c.secrets.Load(secretsKey{owner: sw.By, sources: cmp.Or(sw.Code.Sources, string(sw.ID))}, func() (command.Secrets, error) {
 		text, err := c.store.SourceText(sw.ID, sw.Code.Sources)
 		if text.ID != sw.Code.Sources { // a new sweep's text is stored a moment after its record
 			err = cmp.Or(err, sweeps.ErrNotFound)
 		}
-		return append(spec.SecretsIn(sources...), secretsInCode(text)...).Numbered(nil), err
-	}) // after an error, the file's secrets are hidden, and the next call reads the code again
-	return secrets.ExceptIn(sw.Name + "\n" + sw.By)
+		return secretsInCode(text), err
+	})
+	return slices.Concat(inFile, inCode).ExceptIn(sw.Name + "\n" + sw.By)
 }
 
-// secretsInCode returns the secrets in stored text. The values of the config files that the script reads are also judged by their keys.
+// secretsInCode returns the secrets in stored text. The values of config files are also judged by their keys.
 func secretsInCode(text sweeps.SourceText) (found command.Secrets) {
 	for _, f := range text.Files {
 		found = append(found, command.SecretsInCode(f.Text)...)
-		if !f.InVersion() || !configfile.IsConfigFile(f.Path) {
+		if !configfile.IsConfigFile(f.Path) || !command.MayNameSecret(f.Text) { // parsing is slow, and a project may have thousands
 			continue
 		}
 		for key, value := range configfile.Read(f.Path, []byte(f.Text)).Values {
@@ -72,7 +70,7 @@ func secretsInCode(text sweeps.SourceText) (found command.Secrets) {
 			}
 		}
 	}
-	return found
+	return found.Numbered(nil)
 }
 
 // SourceTextForReader returns stored text of a sweep as the context's user may see it.
@@ -101,6 +99,11 @@ func (c *Coordinator) SourceTextForReader(ctx context.Context, sw *sweeps.Sweep,
 // the values of secrets.
 func (c *Coordinator) TrialForReader(ctx context.Context, sw *sweeps.Sweep, t *sweeps.Trial) *sweeps.Trial {
 	secrets := c.SecretsToHide(ctx, sw)
+	if t.IsReused() && t.Run != nil { // the command is that of another sweep, which may be gone
+		if origin, err := c.store.Sweep(string(t.LatestAttempt().Sweep)); err != nil || !MayReadSecrets(ctx, origin.By) {
+			secrets = append(secrets, command.SecretsInRecordedCommand(t.Run.Command)...)
+		}
+	}
 	hide := func(run *sweeps.Provenance) *sweeps.Provenance {
 		if run == nil || len(secrets) == 0 {
 			return run

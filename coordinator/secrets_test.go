@@ -34,3 +34,16 @@ func TestOnlyTheOwnerAndAdminsGetTheRealCommand(t *testing.T) {
 		}
 	}
 }
+
+func TestAReusedTrialHidesTheSecretsOfItsOrigin(t *testing.T) {
+	server := coordinator.New(storetest.NewMem(), &storetest.MemMetrics{}, &storetest.MemLogs{}, coordinator.Config{})
+	trial := &sweeps.Trial{
+		ReusedFrom: sweeps.Origin{AttemptRef: sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "removed"}, Attempt: 1}},
+		Run:        &sweeps.Provenance{Command: []string{"env", "MY_KEY=Qq7-env", "train", "--password", "Qq7-option", "label_key=sentence1"}},
+	}
+	shown := server.TrialForReader(coordinator.WithUser(t.Context(), "ben", sweeps.RoleResearcher), &sweeps.Sweep{By: "ben"}, trial)
+	const want = "env MY_KEY=${envvar:MY_KEY} train --password ${envvar:PASSWORD} label_key=sentence1"
+	if got := strings.Join(shown.Run.Command, " "); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -53,15 +53,24 @@ func (s *codeService) GetSourceText(ctx context.Context, r *pb.GetSourceTextRequ
 	if err != nil {
 		return nil, err
 	}
-	var text sweeps.SourceText
-	var run *sweeps.Provenance
-	if r.GetAttempt() != nil {
-		text, run, err = s.c.AttemptSourceText(wire.RefFromProto(r.GetAttempt()))
-	} else {
-		text, err = s.c.SourceText(string(sw.ID))
+	if r.GetAttempt() == nil {
+		text, err := s.c.SourceText(string(sw.ID))
+		return &pb.GetSourceTextResponse{Text: wire.SourceTextToProto(s.c.SourceTextForReader(ctx, sw, text))}, err
 	}
-	text, run = s.c.SourceTextForReader(ctx, sw, text), s.c.TrialForReader(ctx, sw, &sweeps.Trial{Run: run}).Run
-	return &pb.GetSourceTextResponse{Text: wire.SourceTextToProto(text), Run: wire.ProvenanceToProto(run)}, err
+	ref := wire.RefFromProto(r.GetAttempt())
+	text, run, err := s.c.AttemptSourceText(ref)
+	if err != nil {
+		return nil, err
+	}
+	t, err := s.c.FindTrial(fmt.Sprintf("%s/%d", sw.ID, ref.Index))
+	if err != nil {
+		return nil, err
+	}
+	attempt := *t
+	attempt.Run = run
+	return &pb.GetSourceTextResponse{
+		Text: wire.SourceTextToProto(s.c.SourceTextForReader(ctx, sw, text)), Run: wire.ProvenanceToProto(s.c.TrialForReader(ctx, sw, &attempt).Run),
+	}, nil
 }
 
 func (s *codeService) CompareCode(_ context.Context, r *pb.CompareCodeRequest) (*pb.CompareCodeResponse, error) {

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -153,13 +152,4 @@ func hideInValue(field protoreflect.FieldDescriptor, value protoreflect.Value, s
 		return protoreflect.ValueOfBytes(secrets.HideInJSON(value.Bytes()))
 	}
 	return value
-}
-
-// checkReadsCheckpoint refuses snapshots and data to users. Their digests are public, but secrets cannot be hidden in their archives.
-func (s *checkpointService) checkReadsCheckpoint(ctx context.Context, digest string) error {
-	isUser := rolesOf(callerOf(ctx).Role)&(Viewer|User) != 0
-	if isUser && s.c.Files.IsCodeOrData(digest) {
-		return fmt.Errorf("%w: only workers and admins download the snapshot and the data of a sweep", sweeps.ErrForbidden)
-	}
-	return nil
 }

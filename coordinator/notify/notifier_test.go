@@ -97,6 +97,7 @@ func TestAHangIsNotifiedOnce(t *testing.T) {
 	}
 	n := New(map[string]Channel{"mail": channel}, slog.New(slog.DiscardHandler))
 	n.sendCtx = t.Context()
+	n.coordinator = coordinator.New(storetest.NewMem(), &storetest.MemMetrics{}, &storetest.MemLogs{}, coordinator.Config{})
 	sw := &sweeps.Sweep{Name: "a", File: "a.yaml", Source: []byte("method: grid\nnotify: mail\nparameters: {x: {values: [1]}}\ncommand: [train]\n")}
 	notified := map[int64]bool{}
 	for _, w := range []sweeps.Warning{
@@ -121,6 +122,7 @@ func TestAnOutageIsNotifiedOnce(t *testing.T) {
 	}
 	n := New(map[string]Channel{"mail": channel}, slog.New(slog.DiscardHandler))
 	n.sendCtx = t.Context()
+	n.coordinator = coordinator.New(storetest.NewMem(), &storetest.MemMetrics{}, &storetest.MemLogs{}, coordinator.Config{})
 	sw := &sweeps.Sweep{Name: "a", File: "a.yaml", Source: []byte("method: grid\nnotify: mail\nparameters: {x: {values: [1]}}\ncommand: [train]\n")}
 	var notified time.Time
 	for _, c := range []struct {

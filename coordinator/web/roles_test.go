@@ -35,7 +35,9 @@ import (
 	"swath/coordinator/files"
 	"swath/coordinator/storetest"
 	"swath/coordinator/web"
+	"swath/internal/chunk"
 	"swath/internal/testutil"
+	pb "swath/proto/swath/v1"
 	"swath/proto/wire"
 	"swath/sweeps"
 )
@@ -228,6 +230,22 @@ func TestEveryRoleTriesEveryCall(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestOnlyWorkersAndAdminsDownloadASnapshot(t *testing.T) {
+	testutil.Slow(t)
+	for _, role := range sweeps.JoinRoles {
+		l, archive := newLab(t, role), []byte(othersSecret)
+		u, err := l.c.Files.BeginDataUpload(t.Context(), "of-ben", chunk.Digest(archive), int64(len(archive)))
+		l.must(err)
+		l.must(errors.Join(u.Write(0, archive), u.Finish(t.Context())))
+		u.Close()
+		method := pb.File_swath_v1_checkpoint_proto.Services().Get(0).Methods().ByName("ReadCheckpoint")
+		answer, err := l.sendGRPC(method, fmt.Sprintf(`{"digest": %q}`, chunk.Digest(archive)), "")
+		if want := role == sweeps.RoleWorker || role == sweeps.RoleAdmin; strings.Contains(answer, othersSecret) != want {
+			t.Errorf("the %s gets %q (%v)", role, answer, err)
+		}
 	}
 }
 

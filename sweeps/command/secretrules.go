@@ -1,6 +1,7 @@
 package command
 
 import (
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -21,10 +22,10 @@ var (
 
 	unambiguousNamePattern = lazyregexp.New(`(?i)(passw(or)?d|passphrase|client[_-]?secret|(api|access|secret|private|wandb|openai)[_-]?key|` +
 		`(hf|hub|huggingface|github|wandb|api|access|auth|bearer)[_-]?token)$`)
-	// tokenNamePattern matches names that are unambiguous together with a long random value.
-	tokenNamePattern = lazyregexp.New(`(?i)(token|secret)$`)
-	// randomPattern matches what words and identifiers rarely have: a letter after a digit, or a capital after a small letter.
-	randomPattern = lazyregexp.New(`\d[A-Za-z]|[a-z][A-Z]`)
+	// tokenPattern matches NAME=VALUE if the name is unambiguous only together with a value that is no word or path.
+	tokenPattern = lazyregexp.New(`(?i)(^|[.-])(token|secret|pwd)=[^ /<]{8,}$|(token|secret)=[^ /<]{16,}$`)
+	// randomPattern matches what words do not have: a digit, or a capital after a small letter.
+	randomPattern = lazyregexp.New(random)
 
 	// assignmentPattern matches NAME=VALUE in a shell command, but not a version as in keyring==25.
 	assignmentPattern = lazyregexp.New(`(?:^|[\s;&("'])(([\w.+-]+)=)(` + quotedWord + `|(?:\\.|[^\s;&|()"'=]=*)+)`)
@@ -32,6 +33,7 @@ var (
 )
 
 const (
+	random     = `(?:\d|[a-z][A-Z])`
 	quotedWord = `"(?:\\.|[^"\\])*"|'[^']*'`
 	// literal is a value that no shell, template or format string fills in.
 	literal = `([^\s"'&;@(){}<>$\\` + "`" + `]{4,})`
@@ -43,7 +45,7 @@ var secretForms = sync.OnceValue(func() (forms []*regexp.Regexp) {
 		// tokens of well-known services
 		`(hf_[A-Za-z\d]{20,})`, `(sk-[\w-]*[A-Za-z\d]{20}[\w-]*)`, `(gh[pousr]_\w{20,})`, `(github_pat_\w{20,})`, `(glpat-[\w-]{20,})`,
 		`(xox[a-z]-[\w-]{10,})`, `(AKIA[A-Z\d]{16})`, `(AIza[\w-]{35})`, `(wandb_v1_\w{20,})`, `(eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]+)`,
-		`PRIVATE KEY-----\s*([\s\w+/=\\]{31,}[\w+/=])`, `Bearer ([\w.+/=-]{20,})`,
+		`PRIVATE KEY-----\s*([\s\w+/=\\]{31,}[\w+/=])`, `Bearer ([\w.+/=-]*` + random + `[\w.+/=-]*)`,
 		// credentials in a URL
 		`://[^/\s:@]*:([^\s"'/{}<>$]+)@`, `://(\w{20,})@`, `\?` + queryKey + literal, `&` + queryKey + literal,
 		// connection strings
@@ -52,8 +54,9 @@ var secretForms = sync.OnceValue(func() (forms []*regexp.Regexp) {
 		`hooks\.slack\.com/\w+/` + literal, `discord(?:app)?\.com/api/webhooks/` + literal, `webhook\.office\.com/` + literal,
 		`api\.telegram\.org/bot([\w:-]{20,})`, `open-apis/bot/v2/hook/` + literal,
 		// login commands
-		`wandb login(?: +--(?:host \S+|\S+))* +([\w-]*(?:\d|[a-z][A-Z])[\w-]*)(?:$|[\s"';&])`,
-		`login(?: +[^\s;&|]+){0,5}? +(?:--token|--password|-p)[ =]["']?` + literal, `login\((?:key=|token=)?["']([\w-]{20,})["']`,
+		`wandb login(?: +--(?:host \S+|\S+))* +([\w-]*` + random + `[\w-]*)(?:$|[\s"';&])`,
+		` login(?: +[^\s;&|]+){0,5}? +(?:--token|--password|-p)[ =]["']?` + literal, `login\((?:key=|token=)?["']([\w-]{20,})["']`,
+		`echo ["']?` + literal + `["']? *\| *\S+ (?:\S+ )?login`, `login \S+ password ` + literal, `curl (?:\S+ +){0,5}?(?:-u|--user) +["']?[^\s:]+:` + literal,
 	} {
 		forms = append(forms, regexp.MustCompile(form))
 	}
@@ -79,13 +82,29 @@ func isNamedSecret(name, value string) bool {
 	if notNumber == nil || !mayBeSecret(value) || slices.Contains([]string{"none", "null"}, strings.ToLower(value)) {
 		return false
 	}
-	isLongAndRandom := len(value) >= 16 && !strings.ContainsAny(value, " /<") && randomPattern().MatchString(value)
-	return unambiguousNamePattern().MatchString(name) || (isLongAndRandom && tokenNamePattern().MatchString(name))
+	return unambiguousNamePattern().MatchString(name) || (tokenPattern().MatchString(name+"="+value) && randomPattern().MatchString(value))
+}
+
+// likelyVariablePattern matches NAME=VALUE if the name is that of a password, or if a key's value changes between digits and cases more often
+// than the name of a model does.
+var likelyVariablePattern = lazyregexp.New(`^\w*(?i:pass|pwd|secret|credential)\w*=|^\w*(?i:token|key|auth|cookie|dsn|pat)\w*=(.*(\d[A-Za-z]|[a-z][A-Z])){2}`)
+
+// isDoubtful reports whether a variable that looks like a secret may well be none, as in CACHE_KEY=resnet50, or with a commit.
+func isDoubtful(name, value string) bool {
+	return !isNamedSecret(name, strings.Trim(value, `"'`)) && !likelyVariablePattern().MatchString(name+"="+value)
+}
+
+// MayNameSecret reports whether a text has a part of any name for which [SecretsInValue] finds a secret.
+func MayNameSecret(text string) bool {
+	text = strings.ToLower(text)
+	return slices.ContainsFunc([]string{"pass", "pwd", "secret", "key", "token"}, func(word string) bool { return strings.Contains(text, word) })
 }
 
 // SecretsByForm returns the secrets that a text has, judged by their form alone.
-func SecretsByForm(text string) (found Secrets) {
-	for _, form := range secretForms() {
+func SecretsByForm(text string) Secrets { return findForms(secretForms(), text) }
+
+func findForms(forms []*regexp.Regexp, text string) (found Secrets) {
+	for _, form := range forms {
 		for _, m := range form.FindAllStringSubmatchIndex(text, -1) {
 			prefix, value := text[m[0]:m[2]], text[m[2]:m[3]]
 			endsLongerWord := prefix == "" && m[0] > 0 && isWordByte(text[m[0]-1]) // as sk- does in task-…
@@ -97,9 +116,20 @@ func SecretsByForm(text string) (found Secrets) {
 	return found
 }
 
-// SecretsInCode is [SecretsByForm] for a source file. Its comments have examples such as user:password@host, whose words must stay elsewhere.
+// hardCodedForms match a key that code assigns, as in os.environ["WANDB_API_KEY"] = "…". Unlike an identifier, it mixes digits and letters.
+var hardCodedForms = sync.OnceValue(func() (forms []*regexp.Regexp) {
+	const key = `([\w+/-]{4,}\d[A-Za-z][\w+/=-]{2,})`
+	for _, name := range []string{"api_key", "access_key", "secret_key", "_token", "password"} {
+		forms = append(forms,
+			regexp.MustCompile(name+`["'\]]* *(?:[:=]|, *default *=) *["']`+key+`["']`),
+			regexp.MustCompile(strings.ToUpper(name)+`(?:["'\]]* *[:=] *["']|=|: )`+key))
+	}
+	return forms
+})
+
+// SecretsInCode returns the secrets of a source file or a comment. Those have examples such as user:password@host, whose words must stay elsewhere.
 func SecretsInCode(text string) Secrets {
-	found := SecretsByForm(text)
+	found := append(SecretsByForm(text), findForms(hardCodedForms(), text)...)
 	for i, v := range found {
 		found[i].isLocal = v.prefix != "" && !randomPattern().MatchString(v.value)
 	}
@@ -119,11 +149,25 @@ func SecretsInCommand(text string) Secrets {
 	return append(secretsAfterNames(text, isNamedSecret), SecretsByForm(text)...)
 }
 
+// SecretsInRecordedCommand returns the secrets in the words of a command, which may begin with env and its variables.
+func SecretsInRecordedCommand(words []string) (found Secrets) {
+	isInEnv := len(words) > 0 && path.Base(words[0]) == "env"
+	for i := 1; i < len(words); i++ {
+		name, value, isAssignment := strings.Cut(words[i], "=")
+		isInEnv = isInEnv && isAssignment
+		if isInEnv {
+			found = append(found, SecretsOf(map[string]string{name: value})...)
+		}
+		found = slices.Concat(found, SecretsInValue(words[i-1], words[i]), SecretsInCommand(words[i]))
+	}
+	return found
+}
+
 // SecretsOf returns the secrets among the variables of env, and in the commands of a setup.
 func SecretsOf(env map[string]string, setup ...string) (found Secrets) {
 	for name, value := range env {
 		if LooksLikeSecret(name, value) {
-			found = append(found, secret{name: name, prefix: name + "=", value: value, isVariable: true})
+			found = append(found, secret{name: name, prefix: name + "=", value: value, isVariable: true, isDoubtful: isDoubtful(name, value)})
 		}
 		found = append(found, SecretsByForm(value)...)
 	}
@@ -141,7 +185,7 @@ func secretsAfterNames(text string, isSecret func(name, value string) bool) (fou
 		prefix, name, value := m[1], m[2], m[3]
 		isComputed := strings.IndexAny(strings.TrimPrefix(value, `"`), "$`") == 0
 		if !isComputed && isSecret(name, strings.Trim(value, `"'`)) {
-			found = append(found, secret{name: name, prefix: prefix, value: value})
+			found = append(found, secret{name: name, prefix: prefix, value: value, isDoubtful: isDoubtful(name, value)})
 		}
 	}
 	return found

@@ -22,6 +22,11 @@ var placeholderPattern = lazyregexp.New(`\(left out( \d+)?\)`)
 // HasPlaceholder reports whether a secret was hidden in a text.
 func HasPlaceholder(text string) bool { return placeholderPattern().MatchString(text) }
 
+// WithoutNumbers returns a text whose placeholders no longer distinguish varied secrets.
+func WithoutNumbers(text string) string {
+	return placeholderPattern().ReplaceAllString(text, RedactedValue)
+}
+
 // Secrets are values that are not for others. secretrules.go finds them.
 type Secrets []secret
 
@@ -32,6 +37,7 @@ type secret struct {
 	number int    // distinguishes the secrets of varied values; 0 for others
 
 	isVariable bool // of env
+	isDoubtful bool // it may be an ordinary value, so it is hidden only after its prefix; see [Secrets.WithDoubtful]
 	isWhole    bool // it is all of a word or a value, which has no prefix
 	isLocal    bool // it is also an ordinary word, so it is hidden only after its prefix
 }
@@ -41,7 +47,9 @@ const minUniqueLength = 8
 
 func (v secret) unquoted() string { return strings.Trim(v.value, `"'`) }
 
-func (v secret) isUnique() bool { return !v.isLocal && len(v.unquoted()) >= minUniqueLength }
+func (v secret) isUnique() bool {
+	return !v.isLocal && !v.isDoubtful && len(v.unquoted()) >= minUniqueLength
+}
 
 func (v secret) placeholder() string {
 	if v.number > 0 {
@@ -71,6 +79,25 @@ func (s Secrets) ExceptIn(public string) Secrets {
 	s = slices.Clone(s)
 	for i, v := range s {
 		s[i].isLocal = v.isLocal || strings.Contains(public, v.unquoted())
+	}
+	return s
+}
+
+// WithDoubtful returns secrets that also hide doubtful values wherever they occur. That suits a sweep file, a command and a log, which users only
+// read. In results, errors and code, it would corrupt an ordinary value such as resnet50.
+func (s Secrets) WithDoubtful() Secrets {
+	s = slices.Clone(s)
+	for i := range s {
+		s[i].isDoubtful = false
+	}
+	return s
+}
+
+// DoubtfulExceptIn is [Secrets.ExceptIn] for the secrets that are probably none.
+func (s Secrets) DoubtfulExceptIn(public string) Secrets {
+	s = slices.Clone(s)
+	for i, v := range s {
+		s[i].isLocal = v.isLocal || (v.isDoubtful && strings.Contains(public, v.unquoted()))
 	}
 	return s
 }
@@ -131,6 +158,7 @@ var notInVariable = lazyregexp.New(`\W+`)
 
 // HideInCommand returns words of a recorded command or environment that refer to variables, instead of having the values of named secrets.
 func (s Secrets) HideInCommand(words []string) (hidden []string) {
+	s = s.WithDoubtful()
 	reference := func(v secret) string {
 		if v.name == "" {
 			return v.placeholder()

@@ -1,9 +1,5 @@
 package spec
 
-import (
-	"swath/sweeps/command"
-)
-
 // decodeCodeAndSetup decodes the keys that say which version of the program runs, and what it needs.
 func (d *decoder) decodeCodeAndSetup(s *Spec, given keyLookup) {
 	if n, ok := given("code"); ok {
@@ -21,11 +17,10 @@ func (d *decoder) decodeCodeAndSetup(s *Spec, given keyLookup) {
 		}
 	}
 	for _, k := range fileKeys {
-		key := k.name
 		// env names its variable, and a description runs nothing. The file is checked once, and not again for each item of include.
-		isCheckedHere := key != "env" && key != "description" && d.fixedValues == nil
-		if n, ok := given(key); ok && isCheckedHere && command.HasPlaceholder(formatInline(n)) {
-			d.submitErrorf(n, "a secret in %s was redacted when this file was displayed; hint: write its value in place of %s", key, command.RedactedValue)
+		isCheckedHere := k.name != "env" && k.name != "description" && d.fixedValues == nil
+		if n, ok := given(k.name); ok && isCheckedHere {
+			d.checkNoPlaceholder(k.name, n)
 		}
 	}
 	if n, ok := given("warm"); ok {

@@ -21,7 +21,7 @@ type Difference struct {
 // not matter.
 func Differences(before, after []byte) (out []Difference) {
 	a, b := topLevelValues(before), topLevelValues(after)
-	secrets := SecretsIn(before, after)
+	secrets := SecretsIn(before, after).WithDoubtful()
 	for _, key := range keyNames {
 		out = appendDifferences(secrets, out, key, a[key], b[key])
 	}

@@ -97,21 +97,22 @@ func (s *Spec) singleConfigurationSpace(params sweeps.Params) *yaml.Node {
 	return space
 }
 
-// withOwnSecrets returns the parameters of a colleague's trial with this file's values in place of the hidden ones. If it has no such value,
+// withOwnSecrets returns the parameters of a colleague's trial with this file's values in place of the hidden ones. If it has no such value, or several,
 // the placeholder stays, so that the file is refused.
 func (s *Spec) withOwnSecrets(params sweeps.Params) sweeps.Params {
 	own := map[string]any{}
 	secrets := SecretsIn(s.source)
-	hide := func(value any) string { return string(secrets.HideInParams(sweeps.Params{"": value}).JSON()) }
+	hide := func(value any) string {
+		return command.WithoutNumbers(string(secrets.HideInParams(sweeps.Params{"": value}).JSON()))
+	}
 	for _, p := range s.Space.params {
 		value, _ := params.Get(p.name())
 		if !command.HasPlaceholder(sweeps.FormatValue(value)) {
 			continue
 		}
-		for _, candidate := range slices.Concat(p.values, p.includeValues) {
-			if p.dist == Constant || hide(candidate) == hide(value) {
-				own[p.name()] = candidate
-			}
+		differs := func(candidate any) bool { return p.dist != Constant && hide(candidate) != hide(value) }
+		if matches := slices.DeleteFunc(slices.Concat(p.values, p.includeValues), differs); len(matches) == 1 {
+			own[p.name()] = matches[0]
 		}
 	}
 	if restored, err := s.overrideParams(params, own); err == nil && command.HasPlaceholder(string(params.JSON())) {

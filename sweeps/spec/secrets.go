@@ -7,6 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"swath/sweeps"
 	"swath/sweeps/command"
 )
 
@@ -72,7 +73,7 @@ func (v fileValue) hide(secrets command.Secrets) string {
 // SecretsIn returns the secrets of sweep files.
 func SecretsIn(sources ...[]byte) command.Secrets {
 	var constant, varied command.Secrets
-	var public []string // others need these names and values for their queries
+	var public, constants []string // others need these names and values for their queries
 	for _, source := range sources {
 		d := &decoder{}
 		for _, v := range fileValues(d.parseDocument(source)) {
@@ -87,9 +88,11 @@ func SecretsIn(sources ...[]byte) command.Secrets {
 				found := command.SecretsByForm(text)
 				varied = append(varied, found...)
 				public = append(public, v.name, found.Hide(text))
+			case v.key == "description":
+				constant = append(constant, command.SecretsInCode(text)...)
 			default:
 				constant = append(constant, command.SecretsInValue(v.name, text)...)
-				public = append(public, v.name)
+				public, constants = append(public, v.name), append(constants, text)
 			}
 		}
 		for _, line := range d.lines {
@@ -98,7 +101,16 @@ func SecretsIn(sources ...[]byte) command.Secrets {
 			}
 		}
 	}
-	return constant.Numbered(varied).ExceptIn(strings.Join(public, "\n"))
+	return constant.Numbered(varied).ExceptIn(strings.Join(public, "\n")).DoubtfulExceptIn(strings.Join(constants, "\n"))
+}
+
+// SecretsOf returns the secrets of all versions of a sweep's file. The oldest comes first, so that an edit changes no placeholder's number.
+func SecretsOf(sw *sweeps.Sweep) command.Secrets {
+	var sources [][]byte
+	for _, v := range sw.Versions {
+		sources = append(sources, v.Source)
+	}
+	return SecretsIn(append(sources, sw.Source)...)
 }
 
 // RedactSecrets returns a sweep file for others to read: without its secrets.
@@ -106,33 +118,43 @@ func RedactSecrets(source []byte) []byte { return HideInFile(source, SecretsIn(s
 
 // HideInFile is [RedactSecrets] with all secrets of the file's sweep.
 func HideInFile(source []byte, secrets command.Secrets) []byte {
+	secrets = secrets.WithDoubtful()
 	shown := replaceValues(source, func(v fileValue) *yaml.Node { return withValue(v.node, v.hide(secrets)) })
 	return []byte(secrets.Hide(string(shown)))
 }
 
-// RestoreSecrets puts the values back that RedactSecrets has removed from a file. before is the whole file.
-func RestoreSecrets(source, before []byte) []byte {
+// RestoreSecrets puts the values back that were hidden in the file of a sweep, with [SecretsOf].
+func RestoreSecrets(source []byte, sw *sweeps.Sweep) []byte {
 	if !command.HasPlaceholder(string(source)) {
 		return source
 	}
 	variables, texts := map[valuePlace]*yaml.Node{}, map[valuePlace][]string{}
-	for _, v := range fileValues(new(decoder).parseDocument(before)) {
+	for _, v := range fileValues(new(decoder).parseDocument(sw.Source)) {
 		texts[v.valuePlace] = append(texts[v.valuePlace], v.node.Value)
 		if v.isSecretVariable() {
 			variables[v.valuePlace] = v.node
 		}
 	}
-	secrets := SecretsIn(before)
+	secrets := SecretsOf(sw).WithDoubtful()
 	restored := replaceValues(source, func(v fileValue) *yaml.Node {
 		if variable := variables[v.valuePlace]; variable != nil && v.node.Value == command.RedactedValue {
 			return variable
 		}
 		return withValue(v.node, secrets.Restore(v.node.Value, strings.Join(texts[v.valuePlace], "\n")))
 	})
-	text := secrets.Restore(string(restored), string(before)) // for comments
+	text := secrets.Restore(string(restored), string(sw.Source)) // for comments
 
 	// A value that the user has replaced must not return elsewhere, where nothing would hide it any longer.
 	return []byte(secrets.Without(SecretsIn([]byte(text))).ExceptIn(string(source)).Hide(text))
+}
+
+// checkNoPlaceholder keeps a displayed file from running.
+func (d *decoder) checkNoPlaceholder(key string, n *yaml.Node) {
+	for _, v := range valuesAt(valuePlace{key: key}, n) {
+		if command.HasPlaceholder(v.node.Value) {
+			d.submitErrorf(v.node, "a secret in %s was redacted when this file was displayed; hint: write its value in place of %s", key, command.RedactedValue)
+		}
+	}
 }
 
 // withValue returns a copy of a scalar with another text; nil if the text is the same.

@@ -5,8 +5,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"swath/sweeps"
+	"swath/sweeps/command"
 )
 
 func TestKeysAreLeftOut(t *testing.T) {
@@ -45,7 +47,7 @@ func TestKeysAreLeftOut(t *testing.T) {
 			if len(after.SubmitErrors) == 0 {
 				t.Errorf("the hidden file can be submitted:\n%s", shown)
 			}
-			again := RestoreSecrets([]byte(strings.Replace(string(shown), "[1, 2]", "[1, 3]", 1)), source)
+			again := RestoreSecrets([]byte(strings.Replace(string(shown), "[1, 2]", "[1, 3]", 1)), &sweeps.Sweep{Source: source})
 			restored, err := Parse(again, "a.yaml")
 			if err != nil || fmt.Sprint(restored.Env) != fmt.Sprint(before.Env) || len(restored.SubmitErrors) > 0 {
 				t.Errorf("env is %v again, %v\n%s", restored.Env, err, again)
@@ -90,7 +92,7 @@ func TestSecretsOfSetupAreHiddenAndRestored(t *testing.T) {
 				t.Errorf("want a file that can be read, but not submitted: %v\n%s", err, shown)
 			}
 			edit := strings.NewReplacer("install a", "install b").Replace
-			restored := RestoreSecrets([]byte(edit(string(shown))), source)
+			restored := RestoreSecrets([]byte(edit(string(shown))), &sweeps.Sweep{Source: source})
 			if differences := Differences([]byte(edit(string(source))), restored); len(differences) > 0 {
 				t.Errorf("the restored file differs in %v:\n%s", differences, restored)
 			}
@@ -103,7 +105,7 @@ func TestAValueThatEqualsASecretSurvivesAnEdit(t *testing.T) {
 	const file = "method: grid\ncommand: [train]\nsetup:\n  - export TEXT_KEY=sentence1 REV=" + revision + "\n  - git checkout " + revision +
 		"\nparameters:\n  x: {values: [1, 2]}\n  column: {values: [sentence1, sentence2]}\n"
 	shown := RedactSecrets([]byte(file))
-	edited := RestoreSecrets([]byte(strings.Replace(string(shown), "[1, 2]", "[1, 2, 3]", 1)), []byte(file))
+	edited := RestoreSecrets([]byte(strings.Replace(string(shown), "[1, 2]", "[1, 2, 3]", 1)), &sweeps.Sweep{Source: []byte(file)})
 	if text := string(edited); strings.Contains(text, "left out") || !strings.Contains(text, "[sentence1, sentence2]") || strings.Count(text, revision) != 2 {
 		t.Errorf("the edited file is\n%s", text)
 	}
@@ -115,11 +117,11 @@ func TestAValueThatEqualsASecretSurvivesAnEdit(t *testing.T) {
 func TestAReplacedSecretDoesNotReturn(t *testing.T) {
 	before := []byte("setup:\r\n  - export HF_TOKEN=hf_oldoldoldold\r\n  - fetch hf_oldoldoldold\r\ndescription: hf_oldoldoldold\r\n")
 	shown := RedactSecrets(before)
-	if got := string(RestoreSecrets(shown, before)); strings.Count(got, "hf_oldoldoldold") != 3 {
+	if got := string(RestoreSecrets(shown, &sweeps.Sweep{Source: before})); strings.Count(got, "hf_oldoldoldold") != 3 {
 		t.Errorf("an unchanged file becomes\n%s", got)
 	}
 	edited := strings.Replace(string(shown), "(left out)", "hf_newnewnewnew", 1)
-	if got := string(RestoreSecrets([]byte(edited), before)); got != edited {
+	if got := string(RestoreSecrets([]byte(edited), &sweeps.Sweep{Source: before})); got != edited {
 		t.Errorf("a file with a new token becomes\n%s", got)
 	}
 }
@@ -134,7 +136,7 @@ func TestSetupWithoutSecretsStays(t *testing.T) {
 func TestAmbiguousSecretIsNotGuessed(t *testing.T) {
 	before := []byte("setup: [TOKEN=first-one a, TOKEN=second-one b]\n")
 	edited := "setup: [TOKEN=(left out) c]\n"
-	if got := string(RestoreSecrets([]byte(edited), before)); got != edited {
+	if got := string(RestoreSecrets([]byte(edited), &sweeps.Sweep{Source: before})); got != edited {
 		t.Errorf("got %q, want it unchanged", got)
 	}
 }
@@ -160,6 +162,9 @@ var secretForms = map[string]string{
 	"a webhook":           "https://hooks.slack.com/services/T0/B0/Qq7x",
 	"a login":             "wandb login --relogin Qq7x",
 	"a login with option": "docker login -u anna -p Qq7x registry",
+	"a piped login":       "echo Qq7x | docker login -u anna --password-stdin",
+	"a user of curl":      "curl -s -u anna:Qq7x https://example.org",
+	"a line of netrc":     "echo machine example.org login anna password Qq7x",
 	"a header":            "Authorization: Bearer Qq7aaaaaaaaaaaaaaaaaaaaaaa",
 }
 
@@ -187,6 +192,7 @@ func TestUnambiguousNamesAreHiddenAndRestored(t *testing.T) {
 		"command: [t, --db-password=Qq7x, wandb.api_key=Qq7y]\nparameters: {lr: {values: [1, 2]}}\n",
 		"command: [sh, -c, 't --password Qq7x --token \"Qq7aaaaaaaaaaaaaaaaa\"']\nparameters: {lr: {values: [1, 2]}}\n",
 		"command: [t]\nparameters: {lr: {values: [1, 2]}, password: {value: Qq7x}, apiKey: {values: [Qq7y]}}\n",
+		"command: [t, --token=Qq7token]\nparameters: {lr: {values: [1, 2]}}\n# MY_TOKEN: abcdQq7aa88\n",
 		"command: [t]\nparameters: {lr: {values: [1, 2]}}\nsetup: fetch --api-key Qq7x\n",
 	} {
 		checkHiddenAndRestored(t, file)
@@ -207,7 +213,7 @@ func checkHiddenAndRestored(t *testing.T, file string) {
 		t.Errorf("want a file that can be read, but not submitted: %v\n%s", err, shown)
 	}
 	edit := strings.NewReplacer("[1, 2]", "[1, 3]", "install a", "install b").Replace
-	restored := RestoreSecrets([]byte(edit(string(shown))), source)
+	restored := RestoreSecrets([]byte(edit(string(shown))), &sweeps.Sweep{Source: source})
 	if len(Differences([]byte(edit(string(source))), restored)) > 0 || strings.Contains(string(restored), "left out") {
 		t.Errorf("the restored file is\n%s", restored)
 	}
@@ -233,6 +239,32 @@ parameters:
 	}
 }
 
+func TestADoubtfulVariableHidesNoParameter(t *testing.T) {
+	const commit = "0123456789abcdef0123456789abcdef01234567"
+	const parameters = "parameters: {data: {value: imagenet_subset}, revision: {value: " + commit + "}, login: {value: Qq7Zr1Tt5}}\n"
+	shown := string(RedactSecrets([]byte("env: {DATA_KEY: imagenet_subset, REVISION: " + commit + ", MY_KEY: Qq7Zr1Tt5}\n" + parameters)))
+	want := strings.Replace(parameters, "Qq7Zr1Tt5", `"(left out)"`, 1)
+	if strings.Count(shown, "(left out)") != 4 || !strings.HasSuffix(shown, want) {
+		t.Errorf("the file becomes\n%s", shown)
+	}
+}
+
+func TestOnlyLiteralKeysAreHiddenInCode(t *testing.T) {
+	const code = `os.environ["WANDB_API_KEY"] = "0a1bQq7d3e4f5a6b"
+export DB_PASSWORD=abcdQq7x9yz
+p.add_argument("--comet_api_key", default="abcdQq7x8yz")
+wandb.login(key="Qq7aaaaaaaaaaaaaaaaaaaaaaa")
+`
+	const plain = `client = Client(api_key=load_v2key(), password=password, pad_token="<extra_id_0>")
+API_KEY = os.environ["API_KEY"]  # Bearer authentication
+url = f"postgres://{user}:{password}@db"
+`
+	secrets := command.SecretsInCode(code + plain + "# as in postgres://user:password@db")
+	if shown := secrets.Hide(code + plain); strings.Contains(shown, "Qq7") || !strings.HasSuffix(shown, plain) {
+		t.Errorf("the code becomes\n%s", shown)
+	}
+}
+
 const variedSecrets = `method: grid
 command: [t]
 metric: {name: val_loss}
@@ -248,16 +280,40 @@ func TestVariedSecretsStayDistinguishable(t *testing.T) {
 		t.Errorf("the file becomes\n%s", shown)
 	}
 	edited := strings.Replace(shown, "'pg://a:(left out 1)@db', ", "", 1)
-	if got := string(RestoreSecrets([]byte(edited), []byte(variedSecrets))); !strings.Contains(got, "['pg://a:Qq7y@db']") {
+	if got := string(RestoreSecrets([]byte(edited), &sweeps.Sweep{Source: []byte(variedSecrets)})); !strings.Contains(got, "['pg://a:Qq7y@db']") {
 		t.Errorf("without its first value, the file becomes\n%s", got)
+	}
+
+	// The user edits the same displayed file twice.
+	sw := &sweeps.Sweep{Source: []byte(variedSecrets)}
+	edited = strings.Replace(shown, "values: [", "values: ['pg://a:Qq7new@db', ", 1)
+	for range 2 {
+		sw.AddFileVersion(RestoreSecrets([]byte(edited), sw), "a.yaml", time.Time{})
+		if !strings.Contains(string(sw.Source), "['pg://a:Qq7new@db', 'pg://a:Qq7x@db', 'pg://a:Qq7y@db']") {
+			t.Errorf("with a new first value, the file becomes\n%s", sw.Source)
+		}
 	}
 }
 
 func TestFinalModelOfAColleagueGetsTheUsersSecrets(t *testing.T) {
 	theirs := SecretsIn([]byte(variedSecrets)).HideInParams(sweeps.Params{"db": "pg://a:Qq7y@db", "hub_token": "Qq7z"})
-	final, err := FinalModelFile([]byte(strings.ReplaceAll(variedSecrets, "Qq7", "own")), "a.yaml", theirs, nil)
+	own := strings.ReplaceAll(variedSecrets, "Qq7", "own")
+	final, err := FinalModelFile([]byte(strings.Replace(own, "ownx@db", "ownx@other", 1)), "a.yaml", theirs, nil)
 	if text := string(final); err != nil || !strings.Contains(text, "pg://a:owny@db") || !strings.Contains(text, "ownz") {
 		t.Errorf("the file is\n%s (%v)", text, err)
+	}
+	final, err = FinalModelFile([]byte(own), "a.yaml", theirs, nil)
+	if err != nil || !strings.Contains(string(final), "(left out 2)") {
+		t.Errorf("with values that differ only in their secrets, the file is\n%s (%v)", final, err)
+	}
+}
+
+func TestADoubtfulVariableStaysInResults(t *testing.T) {
+	secrets := SecretsIn([]byte("env: {MONITOR_KEY: accuracy, CACHE_KEY: llama2_7b, EOS_TOKEN: <|endoftext|>, DB_PASS: correcthorse, MY_KEY: Qq7Zr1Tt5}\n" +
+		"setup: export LABEL_KEY=sentiment; bash --login -c 'mkdir -p checkpoints'"))
+	const ordinary = "accuracy llama2_7b <|endoftext|> sentiment checkpoints "
+	if got := secrets.Hide(ordinary + "correcthorse Qq7Zr1Tt5"); got != ordinary+"(left out) (left out)" {
+		t.Errorf("got %q", got)
 	}
 }
 
