@@ -36,7 +36,7 @@ func (c *Coordinator) SecretsToHide(ctx context.Context, sw *sweeps.Sweep) comma
 	return c.SecretsOf(sw)
 }
 
-// secretsKey identifies a version of a sweep's file, or stored text, which many sweeps of an owner may share.
+// secretsKey identifies a version of a sweep, or only its stored text, which many sweeps of an owner may share.
 type secretsKey struct {
 	sweep          sweeps.SweepID
 	edits          int
@@ -45,16 +45,18 @@ type secretsKey struct {
 
 // SecretsOf returns the secrets in all versions of a sweep's file, and in its stored code.
 func (c *Coordinator) SecretsOf(sw *sweeps.Sweep) command.Secrets {
-	inFile, _ := c.secrets.Load(secretsKey{sweep: sw.ID, edits: len(sw.Versions)}, func() (command.Secrets, error) { return spec.SecretsOf(sw), nil })
-	// After an error, the next call reads the code again.
-	inCode, _ := c.secrets.Load(secretsKey{owner: sw.By, sources: cmp.Or(sw.Code.Sources, string(sw.ID))}, func() (command.Secrets, error) {
-		text, err := c.store.SourceText(sw.ID, sw.Code.Sources)
-		if text.ID != sw.Code.Sources { // a new sweep's text is stored a moment after its record
-			err = cmp.Or(err, sweeps.ErrNotFound)
-		}
-		return secretsInCode(text), err
-	})
-	return slices.Concat(inFile, inCode).ExceptIn(sw.Name + "\n" + sw.By)
+	sources := cmp.Or(sw.Code.Sources, string(sw.ID)) // old text has no ID
+	secrets, _ := c.secrets.Load(secretsKey{sw.ID, len(sw.Versions), sw.By, sources}, func() (command.Secrets, error) {
+		inCode, err := c.secrets.Load(secretsKey{owner: sw.By, sources: sources}, func() (command.Secrets, error) {
+			text, err := c.store.SourceText(sw.ID, sw.Code.Sources)
+			if text.ID != sw.Code.Sources { // a new sweep's text is stored a moment after its record
+				err = cmp.Or(err, sweeps.ErrNotFound)
+			}
+			return secretsInCode(text), err
+		})
+		return spec.SecretsOf(sw, inCode), err
+	}) // after an error, the file's secrets are hidden, and the next call reads the code again
+	return secrets.ExceptIn(sw.Name + "\n" + sw.By)
 }
 
 // secretsInCode returns the secrets in stored text. The values of config files are also judged by their keys.
@@ -65,8 +67,11 @@ func secretsInCode(text sweeps.SourceText) (found command.Secrets) {
 			continue
 		}
 		for key, value := range configfile.Read(f.Path, []byte(f.Text)).Values {
-			if value, isText := value.(string); isText {
-				found = append(found, command.SecretsInValue(key, value)...)
+			text, _ := value.(string)
+			if f.InVersion() {
+				found = append(found, command.SecretsInValue(key, text)...)
+			} else { // the script may not read it, as with POSTGRES_PASSWORD: postgres in a compose file
+				found = append(found, command.SecretsInValue(key, text).ExceptWords()...)
 			}
 		}
 	}
@@ -79,11 +84,15 @@ func (c *Coordinator) SourceTextForReader(ctx context.Context, sw *sweeps.Sweep,
 		return text
 	}
 	secrets := append(c.SecretsOf(sw), secretsInCode(text)...) // an attempt may have run other code than was sent
+	inScripts := secrets.ExceptWords()
 	text.Files = slices.Clone(text.Files)
 	for i, f := range text.Files {
-		shown := secrets.Hide(f.Text)
-		if configfile.IsConfigFile(f.Path) && configfile.IsSweepFile([]byte(shown)) {
-			shown = string(spec.RedactSecrets([]byte(shown)))
+		shown := inScripts.Hide(f.Text)
+		if configfile.IsConfigFile(f.Path) {
+			shown = secrets.Hide(f.Text)
+			if configfile.IsSweepFile([]byte(shown)) {
+				shown = string(spec.RedactSecrets([]byte(shown)))
+			}
 		}
 		// Compatibility: needed for data of releases up to a32d2f38.
 		if command.IsCredentialsFile(f.Path, []byte(f.Text)) {
@@ -140,7 +149,7 @@ func (c *Coordinator) hideSecretsInError(sweep sweeps.SweepID, out *sweeps.Outco
 		return
 	}
 	if sw, err := c.store.Sweep(string(sweep)); err == nil { // otherwise, the outcome is dropped
-		out.Message = c.SecretsOf(sw).Hide(out.Message)
+		out.Message = c.SecretsOf(sw).WithDoubtful().Hide(out.Message)
 	}
 }
 

@@ -1,11 +1,13 @@
 package coordinator_test
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
 
 	"swath/coordinator"
+	"swath/coordinator/dispatch"
 	"swath/coordinator/storetest"
 	"swath/sweeps"
 )
@@ -45,5 +47,25 @@ func TestAReusedTrialHidesTheSecretsOfItsOrigin(t *testing.T) {
 	const want = "env MY_KEY=${envvar:MY_KEY} train --password ${envvar:PASSWORD} label_key=sentence1"
 	if got := strings.Join(shown.Run.Command, " "); got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestAWordAsAPasswordSpoilsNoResultOrScript(t *testing.T) {
+	store := storetest.NewMem()
+	sw := &sweeps.Sweep{ID: "s", Name: "s", Code: sweeps.Code{Sources: "text"}, Source: []byte("parameters: {backend: {values: [postgres, sqlite]}}")}
+	text := sweeps.SourceText{ID: "text", Files: []sweeps.SourceFile{
+		{Path: "train.py", Text: "password = None"},
+		{Path: "config.yaml", Text: "password: password\ndb_password: postgres"},
+		{Path: "params.json", Text: `{"api_key": "Qq7Zr1Tt5", "password": "learning"}`, Role: sweeps.FileOfProject},
+	}}
+	if err := errors.Join(store.Commit(dispatch.Changes{Sweeps: []*sweeps.Sweep{sw}}), store.PutSourceText(sw.ID, text)); err != nil {
+		t.Fatal(err)
+	}
+	server := coordinator.New(store, &storetest.MemMetrics{}, &storetest.MemLogs{}, coordinator.Config{})
+	if got := server.SecretsOf(sw).Hide("postgres learning Qq7Zr1Tt5"); got != "postgres learning (left out)" {
+		t.Errorf("a result becomes %q", got)
+	}
+	if got := server.SourceTextForReader(t.Context(), sw, text).Files[0].Text; got != "password = None" {
+		t.Errorf("the script becomes %q", got)
 	}
 }

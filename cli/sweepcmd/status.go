@@ -65,7 +65,7 @@ func (a *commands) printSweepFile(ctx context.Context, sweep string) error {
 		return err
 	}
 	defer cl.Close()
-	_, err = a.Stdout.Write(spec.HideInFile(st.Source, spec.SecretsOf(st.Sweep)))
+	_, err = a.Stdout.Write(spec.HideInFile(st.Source, spec.SecretsOf(st.Sweep, nil)))
 	return err
 }
 

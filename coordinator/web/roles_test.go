@@ -37,7 +37,6 @@ import (
 	"swath/coordinator/web"
 	"swath/internal/chunk"
 	"swath/internal/testutil"
-	pb "swath/proto/swath/v1"
 	"swath/proto/wire"
 	"swath/sweeps"
 )
@@ -241,8 +240,9 @@ func TestOnlyWorkersAndAdminsDownloadASnapshot(t *testing.T) {
 		l.must(err)
 		l.must(errors.Join(u.Write(0, archive), u.Finish(t.Context())))
 		u.Close()
-		method := pb.File_swath_v1_checkpoint_proto.Services().Get(0).Methods().ByName("ReadCheckpoint")
-		answer, err := l.sendGRPC(method, fmt.Sprintf(`{"digest": %q}`, chunk.Digest(archive)), "")
+		all := l.allCalls()
+		read := all[slices.IndexFunc(all, func(e endpoint) bool { return e.name == "CheckpointService/ReadCheckpoint" })]
+		answer, err := read.send(fmt.Sprintf(`{"digest": %q}`, chunk.Digest(archive)), "")
 		if want := role == sweeps.RoleWorker || role == sweeps.RoleAdmin; strings.Contains(answer, othersSecret) != want {
 			t.Errorf("the %s gets %q (%v)", role, answer, err)
 		}

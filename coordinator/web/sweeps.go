@@ -268,7 +268,7 @@ func (s *Server) serveSweepDetails(w http.ResponseWriter, r *http.Request, c *co
 		return err
 	}
 	d := sweepDetails{
-		sweepSummary: summaryOf(st), File: st.File, Source: string(spec.HideInFile(st.Source, spec.SecretsOf(st.Sweep))), FileVersion: len(st.Versions) + 1,
+		sweepSummary: summaryOf(st), File: st.File, Source: string(spec.HideInFile(st.Source, spec.SecretsOf(st.Sweep, nil))), FileVersion: len(st.Versions) + 1,
 		Notes: append([]string{}, st.AllWarnings.Notes()...), Warnings: apijson.FromWarnings(st.AllWarnings),
 		Parameters: []parameter{}, Goals: map[string]sweeps.Goal{}, IsAmbiguous: len(st.MayBe) > 0, WaitReasons: []string{}, Alive: c.IsRunning(),
 	}

@@ -20,10 +20,10 @@ var (
 	// variableValuePattern matches API keys of well-known services, addresses with a password, and long random text.
 	variableValuePattern = lazyregexp.New(`^(hf_|sk-|gh[a-z]_|github_pat_|glpat-|xox[a-z]-|AKIA|AIza|eyJ)[\w.-]{8,}$|://[^/\s:]*:[^/\s]+@|PRIVATE KEY|^[A-Za-z\d]{32,}$`)
 
-	unambiguousNamePattern = lazyregexp.New(`(?i)(passw(or)?d|passphrase|client[_-]?secret|(api|access|secret|private|wandb|openai)[_-]?key|` +
+	unambiguousNamePattern = lazyregexp.New(`(?i)(passw(or)?d|passphrase|pwd|client[_-]?secret|(api|access|secret|private|wandb|openai)[_-]?key|` +
 		`(hf|hub|huggingface|github|wandb|api|access|auth|bearer)[_-]?token)$`)
-	// tokenPattern matches NAME=VALUE if the name is unambiguous only together with a value that is no word or path.
-	tokenPattern = lazyregexp.New(`(?i)(^|[.-])(token|secret|pwd)=[^ /<]{8,}$|(token|secret)=[^ /<]{16,}$`)
+	// tokenPattern matches NAME=VALUE if the name is unambiguous only together with a long value that is no word or path.
+	tokenPattern = lazyregexp.New(`(?i)(token|secret)=[^ /<]{16,}$`)
 	// randomPattern matches what words do not have: a digit, or a capital after a small letter.
 	randomPattern = lazyregexp.New(random)
 
@@ -33,7 +33,9 @@ var (
 )
 
 const (
-	random     = `(?:\d|[a-z][A-Z])`
+	random = `(?:\d|[a-z][A-Z])`
+	// mixed occurs once in names such as item2vec, and often in a key.
+	mixed      = `(?:\d[A-Za-z]|[a-z][A-Z])`
 	quotedWord = `"(?:\\.|[^"\\])*"|'[^']*'`
 	// literal is a value that no shell, template or format string fills in.
 	literal = `([^\s"'&;@(){}<>$\\` + "`" + `]{4,})`
@@ -45,7 +47,7 @@ var secretForms = sync.OnceValue(func() (forms []*regexp.Regexp) {
 		// tokens of well-known services
 		`(hf_[A-Za-z\d]{20,})`, `(sk-[\w-]*[A-Za-z\d]{20}[\w-]*)`, `(gh[pousr]_\w{20,})`, `(github_pat_\w{20,})`, `(glpat-[\w-]{20,})`,
 		`(xox[a-z]-[\w-]{10,})`, `(AKIA[A-Z\d]{16})`, `(AIza[\w-]{35})`, `(wandb_v1_\w{20,})`, `(eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]+)`,
-		`PRIVATE KEY-----\s*([\s\w+/=\\]{31,}[\w+/=])`, `Bearer ([\w.+/=-]*` + random + `[\w.+/=-]*)`,
+		`PRIVATE KEY-----\s*([\s\w+/=\\]{31,}[\w+/=])`, `Bearer ([\w.+/=-]{16,})`,
 		// credentials in a URL
 		`://[^/\s:@]*:([^\s"'/{}<>$]+)@`, `://(\w{20,})@`, `\?` + queryKey + literal, `&` + queryKey + literal,
 		// connection strings
@@ -85,9 +87,8 @@ func isNamedSecret(name, value string) bool {
 	return unambiguousNamePattern().MatchString(name) || (tokenPattern().MatchString(name+"="+value) && randomPattern().MatchString(value))
 }
 
-// likelyVariablePattern matches NAME=VALUE if the name is that of a password, or if a key's value changes between digits and cases more often
-// than the name of a model does.
-var likelyVariablePattern = lazyregexp.New(`^\w*(?i:pass|pwd|secret|credential)\w*=|^\w*(?i:token|key|auth|cookie|dsn|pat)\w*=(.*(\d[A-Za-z]|[a-z][A-Z])){2}`)
+// likelyVariablePattern matches NAME=VALUE if the name is that of a password, or if the value looks like a key.
+var likelyVariablePattern = lazyregexp.New(`^\w*(?i:pass|pwd|secret|credential|auth)\w*=|^\w*(?i:token|key|cookie|dsn|pat)\w*=(.*` + mixed + `){2}`)
 
 // isDoubtful reports whether a variable that looks like a secret may well be none, as in CACHE_KEY=resnet50, or with a commit.
 func isDoubtful(name, value string) bool {
@@ -116,9 +117,9 @@ func findForms(forms []*regexp.Regexp, text string) (found Secrets) {
 	return found
 }
 
-// hardCodedForms match a key that code assigns, as in os.environ["WANDB_API_KEY"] = "…". Unlike an identifier, it mixes digits and letters.
+// hardCodedForms match a key that code assigns, as in os.environ["WANDB_API_KEY"] = "…". Unlike an identifier, it mixes digits and cases.
 var hardCodedForms = sync.OnceValue(func() (forms []*regexp.Regexp) {
-	const key = `([\w+/-]{4,}\d[A-Za-z][\w+/=-]{2,})`
+	const key = `((?:[\w+/-]*` + mixed + `){2}[\w+/=-]*)`
 	for _, name := range []string{"api_key", "access_key", "secret_key", "_token", "password"} {
 		forms = append(forms,
 			regexp.MustCompile(name+`["'\]]* *(?:[:=]|, *default *=) *["']`+key+`["']`),
@@ -129,11 +130,7 @@ var hardCodedForms = sync.OnceValue(func() (forms []*regexp.Regexp) {
 
 // SecretsInCode returns the secrets of a source file or a comment. Those have examples such as user:password@host, whose words must stay elsewhere.
 func SecretsInCode(text string) Secrets {
-	found := append(SecretsByForm(text), findForms(hardCodedForms(), text)...)
-	for i, v := range found {
-		found[i].isLocal = v.prefix != "" && !randomPattern().MatchString(v.value)
-	}
-	return found
+	return append(SecretsByForm(text), findForms(hardCodedForms(), text)...).ExceptWords()
 }
 
 // SecretsInValue returns the secrets in the value of an option, a parameter or a key of a config file.

@@ -76,15 +76,24 @@ func (s Secrets) Numbered(varied Secrets) (all Secrets) {
 
 // ExceptIn returns secrets that leave a public text alone. With METRIC_KEY=val_loss, others must still be able to query val_loss.
 func (s Secrets) ExceptIn(public string) Secrets {
+	return s.localIf(func(v secret) bool { return strings.Contains(public, v.unquoted()) })
+}
+
+// ExceptWords returns secrets that leave ordinary words alone, such as a password that is "password". In code, hiding those would break identifiers.
+func (s Secrets) ExceptWords() Secrets {
+	return s.localIf(func(v secret) bool { return v.prefix != "" && !randomPattern().MatchString(v.value) })
+}
+
+func (s Secrets) localIf(isLocal func(secret) bool) Secrets {
 	s = slices.Clone(s)
 	for i, v := range s {
-		s[i].isLocal = v.isLocal || strings.Contains(public, v.unquoted())
+		s[i].isLocal = v.isLocal || isLocal(v)
 	}
 	return s
 }
 
-// WithDoubtful returns secrets that also hide doubtful values wherever they occur. That suits a sweep file, a command and a log, which users only
-// read. In results, errors and code, it would corrupt an ordinary value such as resnet50.
+// WithDoubtful returns secrets that also hide doubtful values wherever they occur. That suits a sweep file, a command, a log and an error, which users
+// only read. In results and code, it would corrupt an ordinary value such as resnet50.
 func (s Secrets) WithDoubtful() Secrets {
 	s = slices.Clone(s)
 	for i := range s {
@@ -95,11 +104,7 @@ func (s Secrets) WithDoubtful() Secrets {
 
 // DoubtfulExceptIn is [Secrets.ExceptIn] for the secrets that are probably none.
 func (s Secrets) DoubtfulExceptIn(public string) Secrets {
-	s = slices.Clone(s)
-	for i, v := range s {
-		s[i].isLocal = v.isLocal || (v.isDoubtful && strings.Contains(public, v.unquoted()))
-	}
-	return s
+	return s.localIf(func(v secret) bool { return v.isDoubtful && strings.Contains(public, v.unquoted()) })
 }
 
 // Without returns the secrets whose values the others lack.

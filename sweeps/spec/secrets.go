@@ -71,7 +71,9 @@ func (v fileValue) hide(secrets command.Secrets) string {
 }
 
 // SecretsIn returns the secrets of sweep files.
-func SecretsIn(sources ...[]byte) command.Secrets {
+func SecretsIn(sources ...[]byte) command.Secrets { return secretsIn(sources, nil) }
+
+func secretsIn(sources [][]byte, more command.Secrets) command.Secrets {
 	var constant, varied command.Secrets
 	var public, constants []string // others need these names and values for their queries
 	for _, source := range sources {
@@ -101,16 +103,17 @@ func SecretsIn(sources ...[]byte) command.Secrets {
 			}
 		}
 	}
-	return constant.Numbered(varied).ExceptIn(strings.Join(public, "\n")).DoubtfulExceptIn(strings.Join(constants, "\n"))
+	return append(constant, more...).Numbered(varied).ExceptIn(strings.Join(public, "\n")).DoubtfulExceptIn(strings.Join(constants, "\n"))
 }
 
-// SecretsOf returns the secrets of all versions of a sweep's file. The oldest comes first, so that an edit changes no placeholder's number.
-func SecretsOf(sw *sweeps.Sweep) command.Secrets {
+// SecretsOf returns the secrets of all versions of a sweep's file, and those that were found in its code. The oldest version comes first,
+// so that an edit changes no placeholder's number.
+func SecretsOf(sw *sweeps.Sweep, inCode command.Secrets) command.Secrets {
 	var sources [][]byte
 	for _, v := range sw.Versions {
 		sources = append(sources, v.Source)
 	}
-	return SecretsIn(append(sources, sw.Source)...)
+	return secretsIn(append(sources, sw.Source), inCode)
 }
 
 // RedactSecrets returns a sweep file for others to read: without its secrets.
@@ -135,7 +138,7 @@ func RestoreSecrets(source []byte, sw *sweeps.Sweep) []byte {
 			variables[v.valuePlace] = v.node
 		}
 	}
-	secrets := SecretsOf(sw).WithDoubtful()
+	secrets := SecretsOf(sw, nil).WithDoubtful()
 	restored := replaceValues(source, func(v fileValue) *yaml.Node {
 		if variable := variables[v.valuePlace]; variable != nil && v.node.Value == command.RedactedValue {
 			return variable

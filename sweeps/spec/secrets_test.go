@@ -192,7 +192,7 @@ func TestUnambiguousNamesAreHiddenAndRestored(t *testing.T) {
 		"command: [t, --db-password=Qq7x, wandb.api_key=Qq7y]\nparameters: {lr: {values: [1, 2]}}\n",
 		"command: [sh, -c, 't --password Qq7x --token \"Qq7aaaaaaaaaaaaaaaaa\"']\nparameters: {lr: {values: [1, 2]}}\n",
 		"command: [t]\nparameters: {lr: {values: [1, 2]}, password: {value: Qq7x}, apiKey: {values: [Qq7y]}}\n",
-		"command: [t, --token=Qq7token]\nparameters: {lr: {values: [1, 2]}}\n# MY_TOKEN: abcdQq7aa88\n",
+		"command: [t, --token=Qq7tokenofsixteen]\nparameters: {lr: {values: [1, 2]}}\n# MY_TOKEN: abcdQq7aa88bb\n",
 		"command: [t]\nparameters: {lr: {values: [1, 2]}}\nsetup: fetch --api-key Qq7x\n",
 	} {
 		checkHiddenAndRestored(t, file)
@@ -230,6 +230,7 @@ parameters:
   revision: {value: 0123456789abcdef0123456789abcdef01234567}
   use_auth_token: {value: true}
   hf_token: {value: None}
+  token: {value: cls_layer12}
   model: {values: [hf_transformers_baseline_model, sk-learn-random-forest-classifier, task-abcdefghijklmnopqrstuvwxyz]}
   password: {values: [letmein1, correcthorse]}
   secret: {value: data/secret.png}
@@ -257,6 +258,7 @@ wandb.login(key="Qq7aaaaaaaaaaaaaaaaaaaaaaa")
 `
 	const plain = `client = Client(api_key=load_v2key(), password=password, pad_token="<extra_id_0>")
 API_KEY = os.environ["API_KEY"]  # Bearer authentication
+MASK_TOKEN = "item2vec_mask"
 url = f"postgres://{user}:{password}@db"
 `
 	secrets := command.SecretsInCode(code + plain + "# as in postgres://user:password@db")
