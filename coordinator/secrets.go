@@ -59,23 +59,28 @@ func (c *Coordinator) SecretsOf(sw *sweeps.Sweep) command.Secrets {
 	return secrets.ExceptIn(sw.Name + "\n" + sw.By)
 }
 
-// secretsInCode returns the secrets in stored text. The values of config files are also judged by their keys.
+// secretsInCode returns the secrets in stored text.
 func secretsInCode(text sweeps.SourceText) (found command.Secrets) {
 	for _, f := range text.Files {
-		found = append(found, command.SecretsInCode(f.Text)...)
-		if !configfile.IsConfigFile(f.Path) || !command.MayNameSecret(f.Text) { // parsing is slow, and a project may have thousands
-			continue
+		inConfig := secretsInConfig(f)
+		if !f.InVersion() { // the script may not read it, as with POSTGRES_PASSWORD: postgres in a compose file
+			inConfig = inConfig.ExceptWords()
 		}
-		for key, value := range configfile.Read(f.Path, []byte(f.Text)).Values {
-			text, _ := value.(string)
-			if f.InVersion() {
-				found = append(found, command.SecretsInValue(key, text)...)
-			} else { // the script may not read it, as with POSTGRES_PASSWORD: postgres in a compose file
-				found = append(found, command.SecretsInValue(key, text).ExceptWords()...)
-			}
-		}
+		found = append(append(found, command.SecretsInCode(f.Text)...), inConfig...)
 	}
 	return found.Numbered(nil)
+}
+
+// secretsInConfig returns the secrets among the values of a config file, which are also judged by their keys.
+func secretsInConfig(f sweeps.SourceFile) (found command.Secrets) {
+	if !configfile.IsConfigFile(f.Path) || !command.MayNameSecret(f.Text) { // parsing is slow, and a project may have thousands
+		return nil
+	}
+	for key, value := range configfile.Read(f.Path, []byte(f.Text)).Values {
+		text, _ := value.(string)
+		found = append(found, command.SecretsInValue(key, text)...)
+	}
+	return found
 }
 
 // SourceTextForReader returns stored text of a sweep as the context's user may see it.
@@ -89,7 +94,7 @@ func (c *Coordinator) SourceTextForReader(ctx context.Context, sw *sweeps.Sweep,
 	for i, f := range text.Files {
 		shown := inScripts.Hide(f.Text)
 		if configfile.IsConfigFile(f.Path) {
-			shown = secrets.Hide(f.Text)
+			shown = secretsInConfig(f).Hide(secrets.Hide(f.Text))
 			if configfile.IsSweepFile([]byte(shown)) {
 				shown = string(spec.RedactSecrets([]byte(shown)))
 			}

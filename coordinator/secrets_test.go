@@ -65,7 +65,8 @@ func TestAWordAsAPasswordSpoilsNoResultOrScript(t *testing.T) {
 	if got := server.SecretsOf(sw).Hide("postgres learning Qq7Zr1Tt5"); got != "postgres learning (left out)" {
 		t.Errorf("a result becomes %q", got)
 	}
-	if got := server.SourceTextForReader(t.Context(), sw, text).Files[0].Text; got != "password = None" {
-		t.Errorf("the script becomes %q", got)
+	files := server.SourceTextForReader(t.Context(), sw, text).Files
+	if files[0].Text != "password = None" || strings.Contains(files[2].Text, "learning") {
+		t.Errorf("the script becomes %q, and the config %q", files[0].Text, files[2].Text)
 	}
 }

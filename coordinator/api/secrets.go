@@ -127,6 +127,7 @@ func hideInMessage(m protoreflect.Message, secrets command.Secrets) {
 		switch {
 		case field.Name() == "written": // a digest would confirm a guessed secret
 			m.Clear(field)
+		case field.Message() != nil && field.Message().Name() == "SourceText": // the coordinator has hidden its secrets, and renewed its digests
 		case field.IsMap(): // of metrics or labels
 		case field.IsList():
 			for list, i := value.List(), 0; i < list.Len(); i++ {

@@ -232,6 +232,26 @@ func TestEveryRoleTriesEveryCall(t *testing.T) {
 	}
 }
 
+func TestAWordAsAPasswordStaysInAColleaguesScript(t *testing.T) {
+	testutil.Slow(t)
+	l, sweep := newLab(t, sweeps.RoleResearcher), sweepOf("CodeService/GetSourceText", 0, "ben")
+	const script = "print(args.correcthorse)"
+	text := sweeps.SourceText{ID: "other", Files: []sweeps.SourceFile{{Path: "train.py", Text: script}, {Path: "config.yaml", Text: "password: correcthorse"}}}
+	sw, err := l.store.Sweep(sweep)
+	l.must(err)
+	sw.Code.Sources = text.ID
+	l.must(errors.Join(l.store.Commit(dispatch.Changes{Sweeps: []*sweeps.Sweep{sw}}), l.store.PutSourceText(sw.ID, text)))
+	answer, err := l.endpoint("CodeService/GetSourceText").send(ofSweep, sweep)
+	if !strings.Contains(answer, script) || !strings.Contains(answer, "password: (left out)") {
+		t.Errorf("the colleague gets %q (%v)", answer, err)
+	}
+}
+
+func (l *lab) endpoint(name string) endpoint {
+	all := l.allCalls()
+	return all[slices.IndexFunc(all, func(e endpoint) bool { return e.name == name })]
+}
+
 func TestOnlyWorkersAndAdminsDownloadASnapshot(t *testing.T) {
 	testutil.Slow(t)
 	for _, role := range sweeps.JoinRoles {
@@ -240,9 +260,7 @@ func TestOnlyWorkersAndAdminsDownloadASnapshot(t *testing.T) {
 		l.must(err)
 		l.must(errors.Join(u.Write(0, archive), u.Finish(t.Context())))
 		u.Close()
-		all := l.allCalls()
-		read := all[slices.IndexFunc(all, func(e endpoint) bool { return e.name == "CheckpointService/ReadCheckpoint" })]
-		answer, err := read.send(fmt.Sprintf(`{"digest": %q}`, chunk.Digest(archive)), "")
+		answer, err := l.endpoint("CheckpointService/ReadCheckpoint").send(fmt.Sprintf(`{"digest": %q}`, chunk.Digest(archive)), "")
 		if want := role == sweeps.RoleWorker || role == sweeps.RoleAdmin; strings.Contains(answer, othersSecret) != want {
 			t.Errorf("the %s gets %q (%v)", role, answer, err)
 		}

@@ -20,10 +20,10 @@ var (
 	// variableValuePattern matches API keys of well-known services, addresses with a password, and long random text.
 	variableValuePattern = lazyregexp.New(`^(hf_|sk-|gh[a-z]_|github_pat_|glpat-|xox[a-z]-|AKIA|AIza|eyJ)[\w.-]{8,}$|://[^/\s:]*:[^/\s]+@|PRIVATE KEY|^[A-Za-z\d]{32,}$`)
 
-	unambiguousNamePattern = lazyregexp.New(`(?i)(passw(or)?d|passphrase|pwd|client[_-]?secret|(api|access|secret|private|wandb|openai)[_-]?key|` +
+	unambiguousNamePattern = lazyregexp.New(`(?i)(passw(or)?d|passphrase|client[_-]?secret|(api|access|secret|private|wandb|openai)[_-]?key|` +
 		`(hf|hub|huggingface|github|wandb|api|access|auth|bearer)[_-]?token)$`)
-	// tokenPattern matches NAME=VALUE if the name is unambiguous only together with a long value that is no word or path.
-	tokenPattern = lazyregexp.New(`(?i)(token|secret)=[^ /<]{16,}$`)
+	// tokenPattern matches NAME=VALUE if the name is unambiguous only together with a value that is long or looks like a key, and is no path.
+	tokenPattern = lazyregexp.New(`(?i:token|secret|pwd)=([^ /<]{16,}|([^ /<]*` + mixed + `){2}[^ /<]*)$`)
 	// randomPattern matches what words do not have: a digit, or a capital after a small letter.
 	randomPattern = lazyregexp.New(random)
 

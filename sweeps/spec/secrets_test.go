@@ -192,7 +192,7 @@ func TestUnambiguousNamesAreHiddenAndRestored(t *testing.T) {
 		"command: [t, --db-password=Qq7x, wandb.api_key=Qq7y]\nparameters: {lr: {values: [1, 2]}}\n",
 		"command: [sh, -c, 't --password Qq7x --token \"Qq7aaaaaaaaaaaaaaaaa\"']\nparameters: {lr: {values: [1, 2]}}\n",
 		"command: [t]\nparameters: {lr: {values: [1, 2]}, password: {value: Qq7x}, apiKey: {values: [Qq7y]}}\n",
-		"command: [t, --token=Qq7tokenofsixteen]\nparameters: {lr: {values: [1, 2]}}\n# MY_TOKEN: abcdQq7aa88bb\n",
+		"command: [t, --token=Qq7fLq8Zr1T]\nparameters: {lr: {values: [1, 2]}}\n# MY_TOKEN: abcdQq7aa88bb\n",
 		"command: [t]\nparameters: {lr: {values: [1, 2]}}\nsetup: fetch --api-key Qq7x\n",
 	} {
 		checkHiddenAndRestored(t, file)
@@ -231,6 +231,7 @@ parameters:
   use_auth_token: {value: true}
   hf_token: {value: None}
   token: {value: cls_layer12}
+  pwd: {value: /data/project2}
   model: {values: [hf_transformers_baseline_model, sk-learn-random-forest-classifier, task-abcdefghijklmnopqrstuvwxyz]}
   password: {values: [letmein1, correcthorse]}
   secret: {value: data/secret.png}
