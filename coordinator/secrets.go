@@ -47,7 +47,7 @@ type secretsKey struct {
 func (c *Coordinator) SecretsOf(sw *sweeps.Sweep) command.Secrets {
 	sources := cmp.Or(sw.Code.Sources, string(sw.ID)) // old text has no ID
 	secrets, _ := c.secrets.Load(secretsKey{sw.ID, len(sw.Versions), sw.By, sources}, func() (command.Secrets, error) {
-		inCode, err := c.secrets.Load(secretsKey{owner: sw.By, sources: sources}, func() (command.Secrets, error) {
+		inCode, err := c.codeSecrets.Load(secretsKey{owner: sw.By, sources: sources}, func() (command.Secrets, error) {
 			text, err := c.store.SourceText(sw.ID, sw.Code.Sources)
 			if text.ID != sw.Code.Sources { // a new sweep's text is stored a moment after its record
 				err = cmp.Or(err, sweeps.ErrNotFound)
