@@ -17,22 +17,22 @@ from __future__ import annotations
 
 import argparse
 import gzip
+import heapq
 import json
 import zlib
-from collections import deque
-from statistics import mean, median, variance
+from statistics import mean, median
 from typing import Any
 
 import numpy as np
 import optuna
 from patience import train_grids
 from run import Optuna, Server, Swath
+from score import mean_over_tasks
 from space import Parameter, data
 from tasks import Task
 
 LONGEST = 27  # values of a recorded curve
 GRID_SIZE = 32
-SLOTS = 4
 FULL_RUNS = 10  # the compute of a search
 
 Curve = list[float]
@@ -47,39 +47,52 @@ class Recording(Task):
         self.goals, self.limits = ["loss"], {}
 
 
-def start(server: Server, space: list[Parameter], method: str, seed: int) -> Swath | Optuna:
+def start(server: Server, space: list[Parameter], method: str, seed: int, **keys: Any) -> Swath | Optuna:
     """Start a search."""
-    return (Optuna if method.startswith("optuna-") else Swath)(server, Recording(space), method, seed)
+    return (Optuna if method.startswith("optuna-") else Swath)(server, Recording(space), method, seed, **keys)
 
 
-def advance(search: Swath | Optuna, index: int, curve: Curve, step: int) -> bool:
+def advance(search: Swath | Optuna, index: int, curve: Curve, step: int, now: float) -> bool:
     """Report a trial's value at a step, and return whether the trial has ended."""
-    is_stopped = search.report(index, step, {"loss": curve[step - 1]})
+    is_stopped = search.report(index, step, {"loss": curve[step - 1]}, now)
     is_complete = step == len(curve)
     if is_stopped or is_complete:
         search.end(index, "ok" if is_complete else "stopped", [{"loss": min(curve[:step])}])
     return is_stopped or is_complete
 
 
-def replay_grid(server: Server, runs: list[Any], method: str, seed: int) -> dict[str, float]:
-    """Run a random sample of the configurations. Return whether its best run wins, and the share of the compute."""
-    curves = [runs[i]["curve"] for i in np.random.default_rng(seed).permutation(len(runs))[:GRID_SIZE]]
-    search = start(server, [Parameter("curve", values=list(range(len(curves))))], method, seed)
+def replay_grid(server: Server, runs: list[Any], method: str, seed: int, args: Any) -> dict[str, float]:
+    """Run a random sample of the configurations. Return whether its best run wins, and the share of the compute.
+
+    A step takes about a second. The grid runs to its end even with a time limit, as if the user had raised that.
+    """
+    rng = np.random.default_rng(seed)
+    curves = [runs[i]["curve"] for i in rng.permutation(len(runs))[:GRID_SIZE]]
+    paces, longest = rng.lognormal(0, args.spread, len(curves)), max(map(len, curves))
+    keys = {"time_limit": f"{round(args.limit * longest)}s"} if args.limit else {}
+    search = start(server, [Parameter("curve", values=list(range(len(curves))))], method, seed, **keys)
     steps: list[int] = []
-    running: deque[int] = deque()
+    running: list[tuple[float, int]] = []  # when the current step of each trial ends
+    now, pause_time = 0.0, rng.uniform(0, 6)
+
+    def begin_step(index: int) -> None:
+        slowdown = args.slow_start if steps[index] < longest // 8 else 1
+        heapq.heappush(running, (now + paces[index] * slowdown, index))
+
     while running or len(steps) < len(curves):
-        while len(running) < SLOTS and len(steps) < len(curves):
-            running.append(search.ask()["index"])
+        while len(running) < args.slots and len(steps) < len(curves):
             steps.append(0)
-        index = running.popleft()
+            begin_step(search.ask()["index"])
+        now, index = heapq.heappop(running)
         steps[index] += 1
-        if not advance(search, index, curves[index], steps[index]):
-            running.append(index)
+        paused = args.pause * longest if now > pause_time else 0
+        if not advance(search, index, curves[index], steps[index], now + paused):
+            begin_step(index)
     winner, _ = min(zip(curves, steps), key=lambda run: min(run[0][: run[1]]))
     return {"best wins": float(min(winner) == min(map(min, curves))), "compute": sum(steps) / sum(map(len, curves))}
 
 
-def replay_search(server: Server, runs: list[Any], method: str, seed: int) -> dict[str, float]:
+def replay_search(server: Server, runs: list[Any], method: str, seed: int, _args: Any) -> dict[str, float]:
     """Return the regret of a sequential search: 0 for the best run, and 1 for the median one.
 
     A missing configuration has the curve of its nearest neighbor. Epochs that a search repeats cost nothing.
@@ -104,7 +117,7 @@ def replay_search(server: Server, runs: list[Any], method: str, seed: int) -> di
         run = int(np.abs(cells - [int(trial["params"][name]) for name in axes]).sum(axis=1).argmin())
         for step, value in enumerate(curves[run], 1):
             seen[run, step] = value
-            if advance(search, trial["index"], curves[run], step) or len(seen) >= budget:
+            if advance(search, trial["index"], curves[run], step, len(seen)) or len(seen) >= budget:
                 break
     winner, _ = min(seen, key=seen.__getitem__)
     results = [min(curve) for curve in curves]
@@ -118,6 +131,11 @@ def main() -> None:
     parser.add_argument("--families", nargs="+", required=True)
     parser.add_argument("--methods", nargs="+", required=True)
     parser.add_argument("--seeds", type=int, default=50, help="replays per grid and method")
+    parser.add_argument("--slots", type=int, default=4, help="of a grid")
+    parser.add_argument("--spread", type=float, default=0, help="the standard deviation of the log of a run's speed")
+    parser.add_argument("--limit", type=float, default=0, help="the sweep's time_limit, in full runs")
+    parser.add_argument("--pause", type=float, default=0, help="a pause during the first six steps, in full runs")
+    parser.add_argument("--slow-start", type=float, default=1, help="how much slower the first eighth of a run is")
     parser.add_argument("--server", default="go run ./bench/search/outside", help="the command that runs main.go")
     args = parser.parse_args()
     optuna.logging.set_verbosity(optuna.logging.ERROR)
@@ -130,18 +148,18 @@ def main() -> None:
             del run["curve"][LONGEST:]
     if "patience" in args.families:
         grids |= train_grids()
+    seeds = range(args.seeds)
     for family in args.families:
         for method in args.methods:
             by_grid = [
-                [replay(server, runs, method, zlib.crc32(f"{name} {n}".encode()) >> 4) for n in range(args.seeds)]
+                [replay(server, runs, method, zlib.crc32(f"{name} {n}".encode()) >> 4, args) for n in seeds]
                 for name, runs in grids.items()
                 if name.startswith(family)
             ]
             line = f"{family:9} {method:18}"
             for figure in by_grid[0][0]:
-                groups = [[result[figure] for result in results] for results in by_grid]
-                error = sum(variance(g) / len(g) for g in groups) ** 0.5 / len(groups)
-                line += f" {figure} {mean(map(mean, groups)):.3f} ± {2 * error:.3f}"
+                value, error = mean_over_tasks([[result[figure] for result in results] for results in by_grid])
+                line += f" {figure} {value:.3f} ± {error:.3f}"
             print(line, flush=True)
     server.process.communicate()
 

@@ -10,6 +10,7 @@ import argparse
 import heapq
 import itertools
 import json
+import math
 import os
 import subprocess
 import warnings
@@ -53,11 +54,11 @@ class Server:
 class Swath:
     """A search with one of METHODS."""
 
-    def __init__(self, server: Server, task: Task, method: str, seed: int) -> None:
-        """Start the search."""
+    def __init__(self, server: Server, task: Task, method: str, seed: int, **keys: Any) -> None:
+        """Start the search, with further keys of its sweep file."""
         self.server = server
         parameters = {p.name: self._declare(p) for p in task.space}
-        sweep = {"program": "train.py", "seed": seed, "parameters": parameters, **METHODS[method]}
+        sweep = {"program": "train.py", "seed": seed, "parameters": parameters, **METHODS[method], **keys}
         if task.epochs > 1:
             parameters["epochs"] = {"min": 1, "max": task.epochs} if "budget" in sweep else {"value": task.epochs}
         goals = [{"name": name, "goal": "minimize"} for name in task.goals]
@@ -79,9 +80,9 @@ class Swath:
         """Return the next trial's index, parent and parameters, or nothing if the search must wait."""
         return self.server.call(ask=True)
 
-    def report(self, index: int, step: int, metrics: Metrics) -> bool:
-        """Record an epoch, and return whether to stop the trial."""
-        return bool(self.server.call(trial=index, step=step, metrics=metrics)["stop"])
+    def report(self, index: int, step: int, metrics: Metrics, now: float) -> bool:
+        """Record an epoch that has ended at a time in seconds, and return whether to stop the trial."""
+        return bool(self.server.call(trial=index, step=step, metrics=metrics, seconds=now)["stop"])
 
     def end(self, index: int, outcome: str, _reported: list[Metrics]) -> None:
         """End a trial."""
@@ -89,9 +90,12 @@ class Swath:
 
 
 class Optuna:
-    """A search with optuna-SAMPLER[-PRUNER], with Optuna's default settings and the same scales as swath."""
+    """A search with optuna-SAMPLER[-PRUNER], with Optuna's default settings and the same scales as swath.
 
-    def __init__(self, server: Server, task: Task, method: str, seed: int) -> None:
+    The defaults suit parallel trials: TPE has constant_liar, and the GP samples the results of running trials.
+    """
+
+    def __init__(self, server: Server, task: Task, method: str, seed: int, **_keys: Any) -> None:
         """Start the search."""
         _, sampler, *pruner = method.split("-")
         s, p = optuna.samplers, optuna.pruners
@@ -129,7 +133,7 @@ class Optuna:
                 params[p.name] = self._suggest(trial, p)
         return {"index": trial.number, "parent": trial.number, "params": params}
 
-    def report(self, index: int, step: int, metrics: Metrics) -> bool:
+    def report(self, index: int, step: int, metrics: Metrics, _now: float) -> bool:
         """Record an epoch, and return whether to stop the trial."""
         if not self.prunes or step == self.task.epochs:
             return False
@@ -164,13 +168,13 @@ class Trial:
     reported: list[Metrics] = field(default_factory=list)
 
 
-def simulate(task: Task, search: Swath | Optuna, budget: int, workers: int, seed: int) -> list[dict[str, Any]]:
-    """Spend the epochs of `budget` full runs, and return the trials that have a result."""
+def simulate(task: Task, search: Swath | Optuna, budget: int, workers: int, seed: int, cap: float) -> list[Any]:
+    """Spend the epochs of `budget` full runs on at most `cap` trials, and return the trials that have a result."""
     trials: list[Trial] = []
     running: list[tuple[float, int]] = []  # when the current epoch of each trial ends
     now = 0.0
     for _ in range(budget * task.epochs):
-        while len(running) < workers and (proposal := search.ask()):
+        while len(running) < workers and len(trials) < cap and (proposal := search.ask()):
             index, params = proposal["index"], proposal["params"]
             length, rng = params.pop("epochs", task.epochs), np.random.default_rng([seed, index])
             if proposal["parent"] == index:
@@ -179,12 +183,14 @@ def simulate(task: Task, search: Swath | Optuna, budget: int, workers: int, seed
                 parent = trials[proposal["parent"]]
                 trials.append(Trial(parent.curve, "ok", parent.truth, parent.pace, length, parent.step))
             heapq.heappush(running, (now + trials[index].pace, index))
+        if not running:
+            break
         now, index = heapq.heappop(running)
         t = trials[index]
         if t.curve:
             t.reported.append(t.curve[t.step])
             t.step += 1
-            if search.report(index, t.step, t.reported[-1]):
+            if search.report(index, t.step, t.reported[-1], now):
                 t.outcome = "stopped"
         if t.outcome != "ok" or t.step == t.length:
             search.end(index, t.outcome, t.reported)
@@ -202,6 +208,7 @@ def main() -> None:
     parser.add_argument("--tasks", nargs="+", required=True)
     parser.add_argument("--methods", nargs="+", required=True, help="METHOD, or METHOD:SEEDS")
     parser.add_argument("--budget", type=int, default=50, help="full training runs per search")
+    parser.add_argument("--capped", action="store_true", help="the budget is also run_cap, so pruning adds no trials")
     parser.add_argument("--workers", type=int, default=1)
     parser.add_argument("--seeds", type=int, default=10, help="searches per method and task")
     parser.add_argument("--first-seed", type=int, default=0)
@@ -220,9 +227,10 @@ def main() -> None:
             if key in done:
                 continue
             seed = zlib.crc32(f"{name} {number}".encode()) >> 4
-            search = (Optuna if method.startswith("optuna-") else Swath)(server, task, method, seed)
+            keys = {"run_cap": args.budget} if args.capped else {}
+            search = (Optuna if method.startswith("optuna-") else Swath)(server, task, method, seed, **keys)
             reference = {goal: task.quantile(goal, 0.5 if goal == "loss" else 0.9) for goal in task.goals}
-            trials = simulate(task, search, args.budget, args.workers, seed)
+            trials = simulate(task, search, args.budget, args.workers, seed, keys.get("run_cap", math.inf))
             with args.file.open("a") as out:
                 print(
                     json.dumps({"search": key, "reference": reference, "limits": task.limits, "trials": trials}),

@@ -54,6 +54,12 @@ def regret(run: Any, best: float) -> float:
     return min(1 - float(run["reference"]["loss"] - winner["truth"]["loss"]) / best, WORST) if winner else WORST
 
 
+def mean_over_tasks(groups: list[list[float]]) -> tuple[float, float]:
+    """Return the mean of each task's results, and two standard errors. The tasks are fixed, so only seeds vary."""
+    error = sum(variance(g) / len(g) if len(g) > 1 else float("nan") for g in groups) ** 0.5 / len(groups)
+    return mean(map(mean, groups)), 2 * error
+
+
 def main() -> None:
     """Print the table."""
     by_task = defaultdict(list)
@@ -67,11 +73,10 @@ def main() -> None:
             rows["{method}, {budget} runs, {workers} at a time".format(**run["search"])][task].append(regret(run, best))
     print("tasks:", *by_task)
     for label, row in rows.items():
-        # The tasks are fixed, so the error comes only from the seeds.
         groups = list(row.values())
-        error = sum(variance(g) / len(g) if len(g) > 1 else float("nan") for g in groups) ** 0.5 / len(groups)
+        figure, error = mean_over_tasks(groups)
         each = " ".join(f"{mean(row[task]):.3f}" if task in row else "    -" for task in by_task)
-        print(f"{label:45} {mean(map(mean, groups)):.3f} ± {2 * error:.3f} {sum(map(len, groups)):4} searches: {each}")
+        print(f"{label:45} {figure:.3f} ± {error:.3f} {sum(map(len, groups)):4} searches: {each}")
 
 
 if __name__ == "__main__":
