@@ -7,7 +7,7 @@ import (
 )
 
 func TestAProposalKnowsTheValuesOfARunningTrial(t *testing.T) {
-	proposedAfter := func(runningLoss float64) (x any) {
+	proposedAfter := func(runningLoss float64) (proposals string) {
 		bubble(t, func(w *world) {
 			const source = "command: [x]\nmetric: {name: loss}\nmethod: bayes\nrun_cap: 20\nparameters: {x: {min: 0.0, max: 1.0}}\n"
 			if _, err := w.Submit(w.Context(), sweeps.Submission{ID: "s", Name: "s", File: "s.yaml", Source: []byte(source)}); err != nil {
@@ -18,13 +18,9 @@ func TestAProposalKnowsTheValuesOfARunningTrial(t *testing.T) {
 			for i := int64(1); i < 8; i++ {
 				m.run(at("s", i, 1), sweeps.ClassOK, 9, 8, 7, float64(i%3))
 			}
-			trial, err := w.FindTrial("s/7")
-			if err != nil {
-				w.Fatal(err)
-			}
-			x = trial.Params["x"]
+			must(w.T, w.Trials("s", func(t *sweeps.Trial) bool { proposals += string(t.Params.JSON()); return t.Index < 7 }))
 		})
-		return x
+		return proposals
 	}
 	if good, again, bad := proposedAfter(-10), proposedAfter(-10), proposedAfter(10); good != again || good == bad {
 		t.Errorf("after a good running trial, the search proposes %v and %v, and after a bad one, %v", good, again, bad)
