@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"swath/internal/testutil"
 	"swath/sweeps"
@@ -323,45 +322,6 @@ func TestGuardDoubtsTheLengthOfTheOnlyCompleteTrial(t *testing.T) {
 		}
 		if step := train(p, 2, named("slow"), slow); (step > 0) != wantStop {
 			t.Errorf("after %d trials of 6 steps, the slow one was stopped at step %d; want a stop: %t", complete, step, wantStop)
-		}
-	}
-}
-
-// Each trial trains for 100 steps of a minute. After the early leader come a slow starter, which would win, and a stuck trial.
-func TestGuardWithATimeLimitFollowsARunningLeader(t *testing.T) {
-	curves := [][]sweeps.Point{
-		sampled(100, func(float64) float64 { return 1 }),
-		sampled(100, func(share float64) float64 { return 2 - 1.5*share }),
-		sampled(100, func(float64) float64 { return 9 }),
-	}
-	steady := func(step int64) int64 { return step }
-	for name, c := range map[string]struct {
-		limit      time.Duration
-		minuteOf   func(step int64) int64
-		stopsStuck bool
-	}{
-		"no limit":              {0, steady, false},
-		"a limit":               {2 * time.Hour, steady, true},
-		"a pause":               {2 * time.Hour, func(step int64) int64 { return step + 600*min(step/4, 1) }, true},
-		"a slow start":          {2 * time.Hour, func(step int64) int64 { return step + 4*min(step, 10) }, true},
-		"a limit to be raised":  {20 * time.Minute, steady, true},
-		"values without a time": {2 * time.Hour, func(int64) int64 { return 0 }, false},
-	} {
-		p := NewPruner(guardedASHA)
-		p.criteria.TimeLimit = c.limit
-		isStopped := make([]bool, len(curves))
-		for step := range 99 {
-			for trial, curve := range curves {
-				if step == 0 {
-					p.Begin(int64(trial), named(fmt.Sprint(trial)))
-				}
-				point := curve[step]
-				point.Time = time.Unix(60*c.minuteOf(point.Step), 0)
-				isStopped[trial] = isStopped[trial] || p.Report(int64(trial), point).Stop
-			}
-		}
-		if isStopped[1] || isStopped[2] != c.stopsStuck {
-			t.Errorf("%s: the slow starter is stopped: %t, and the stuck trial: %t", name, isStopped[1], isStopped[2])
 		}
 	}
 }

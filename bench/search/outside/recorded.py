@@ -47,14 +47,14 @@ class Recording(Task):
         self.goals, self.limits = ["loss"], {}
 
 
-def start(server: Server, space: list[Parameter], method: str, seed: int, **keys: Any) -> Swath | Optuna:
+def start(server: Server, space: list[Parameter], method: str, seed: int) -> Swath | Optuna:
     """Start a search."""
-    return (Optuna if method.startswith("optuna-") else Swath)(server, Recording(space), method, seed, **keys)
+    return (Optuna if method.startswith("optuna-") else Swath)(server, Recording(space), method, seed)
 
 
-def advance(search: Swath | Optuna, index: int, curve: Curve, step: int, now: float) -> bool:
+def advance(search: Swath | Optuna, index: int, curve: Curve, step: int) -> bool:
     """Report a trial's value at a step, and return whether the trial has ended."""
-    is_stopped = search.report(index, step, {"loss": curve[step - 1]}, now)
+    is_stopped = search.report(index, step, {"loss": curve[step - 1]})
     is_complete = step == len(curve)
     if is_stopped or is_complete:
         search.end(index, "ok" if is_complete else "stopped", [{"loss": min(curve[:step])}])
@@ -62,32 +62,22 @@ def advance(search: Swath | Optuna, index: int, curve: Curve, step: int, now: fl
 
 
 def replay_grid(server: Server, runs: list[Any], method: str, seed: int, args: Any) -> dict[str, float]:
-    """Run a random sample of the configurations. Return whether its best run wins, and the share of the compute.
-
-    A step takes about a second. The grid runs to its end even with a time limit, as if the user had raised that.
-    """
+    """Run a random sample of the configurations. Return whether its best run wins, and the share of the compute."""
     rng = np.random.default_rng(seed)
     curves = [runs[i]["curve"] for i in rng.permutation(len(runs))[:GRID_SIZE]]
-    paces, longest = rng.lognormal(0, args.spread, len(curves)), max(map(len, curves))
-    keys = {"time_limit": f"{round(args.limit * longest)}s"} if args.limit else {}
-    search = start(server, [Parameter("curve", values=list(range(len(curves))))], method, seed, **keys)
+    paces = rng.lognormal(0, args.spread, len(curves))
+    search = start(server, [Parameter("curve", values=list(range(len(curves))))], method, seed)
     steps: list[int] = []
     running: list[tuple[float, int]] = []  # when the current step of each trial ends
-    now, pause_time = 0.0, rng.uniform(0, 6)
-
-    def begin_step(index: int) -> None:
-        slowdown = args.slow_start if steps[index] < longest // 8 else 1
-        heapq.heappush(running, (now + paces[index] * slowdown, index))
-
+    now = 0.0
     while running or len(steps) < len(curves):
         while len(running) < args.slots and len(steps) < len(curves):
+            heapq.heappush(running, (now + paces[len(steps)], search.ask()["index"]))
             steps.append(0)
-            begin_step(search.ask()["index"])
         now, index = heapq.heappop(running)
         steps[index] += 1
-        paused = args.pause * longest if now > pause_time else 0
-        if not advance(search, index, curves[index], steps[index], now + paused):
-            begin_step(index)
+        if not advance(search, index, curves[index], steps[index]):
+            heapq.heappush(running, (now + paces[index], index))
     winner, _ = min(zip(curves, steps), key=lambda run: min(run[0][: run[1]]))
     return {"best wins": float(min(winner) == min(map(min, curves))), "compute": sum(steps) / sum(map(len, curves))}
 
@@ -117,7 +107,7 @@ def replay_search(server: Server, runs: list[Any], method: str, seed: int, _args
         run = int(np.abs(cells - [int(trial["params"][name]) for name in axes]).sum(axis=1).argmin())
         for step, value in enumerate(curves[run], 1):
             seen[run, step] = value
-            if advance(search, trial["index"], curves[run], step, len(seen)) or len(seen) >= budget:
+            if advance(search, trial["index"], curves[run], step) or len(seen) >= budget:
                 break
     winner, _ = min(seen, key=seen.__getitem__)
     results = [min(curve) for curve in curves]
@@ -133,9 +123,6 @@ def main() -> None:
     parser.add_argument("--seeds", type=int, default=50, help="replays per grid and method")
     parser.add_argument("--slots", type=int, default=4, help="of a grid")
     parser.add_argument("--spread", type=float, default=0, help="the standard deviation of the log of a run's speed")
-    parser.add_argument("--limit", type=float, default=0, help="the sweep's time_limit, in full runs")
-    parser.add_argument("--pause", type=float, default=0, help="a pause during the first six steps, in full runs")
-    parser.add_argument("--slow-start", type=float, default=1, help="how much slower the first eighth of a run is")
     parser.add_argument("--server", default="go run ./bench/search/outside", help="the command that runs main.go")
     args = parser.parse_args()
     optuna.logging.set_verbosity(optuna.logging.ERROR)

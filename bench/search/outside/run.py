@@ -80,9 +80,9 @@ class Swath:
         """Return the next trial's index, parent and parameters, or nothing if the search must wait."""
         return self.server.call(ask=True)
 
-    def report(self, index: int, step: int, metrics: Metrics, now: float) -> bool:
-        """Record an epoch that has ended at a time in seconds, and return whether to stop the trial."""
-        return bool(self.server.call(trial=index, step=step, metrics=metrics, seconds=now)["stop"])
+    def report(self, index: int, step: int, metrics: Metrics) -> bool:
+        """Record an epoch, and return whether to stop the trial."""
+        return bool(self.server.call(trial=index, step=step, metrics=metrics)["stop"])
 
     def end(self, index: int, outcome: str, _reported: list[Metrics]) -> None:
         """End a trial."""
@@ -133,7 +133,7 @@ class Optuna:
                 params[p.name] = self._suggest(trial, p)
         return {"index": trial.number, "parent": trial.number, "params": params}
 
-    def report(self, index: int, step: int, metrics: Metrics, _now: float) -> bool:
+    def report(self, index: int, step: int, metrics: Metrics) -> bool:
         """Record an epoch, and return whether to stop the trial."""
         if not self.prunes or step == self.task.epochs:
             return False
@@ -190,7 +190,7 @@ def simulate(task: Task, search: Swath | Optuna, budget: int, workers: int, seed
         if t.curve:
             t.reported.append(t.curve[t.step])
             t.step += 1
-            if search.report(index, t.step, t.reported[-1], now):
+            if search.report(index, t.step, t.reported[-1]):
                 t.outcome = "stopped"
         if t.outcome != "ok" or t.step == t.length:
             search.end(index, t.outcome, t.reported)
