@@ -11,11 +11,11 @@
 #   ROUNDS    rounds of each measurement in scheduling and queries (default 3)
 #   SIZE      of the checkpoint in checkpoints (default 3GB); TMPDIR needs room for four copies
 #
-# The section outside is skipped without SEARCH_DATA, a directory that bench/search/outside/tasks.py describes.
+# The sections match and outside are skipped without SEARCH_DATA, a directory that bench/search/outside/tasks.py describes.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-all=(trainers scheduling queries dashboard imports checkpoints statistics search outside)
+all=(trainers scheduling queries dashboard imports checkpoints statistics search match outside)
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 export CGO_ENABLED=0 SWATH_HOME=$scratch/home PYTHONDONTWRITEBYTECODE=1
@@ -150,11 +150,28 @@ outside() {
 	python3 bench/search/outside/score.py "$scratch/searches"
 }
 
+has_search_data() {
+	[[ -n ${SEARCH_DATA:-} ]] && return
+	echo "skipped: the benchmarks of other projects, because SEARCH_DATA is not set"
+	return 1
+}
+
+section_match() {
+	has_search_data || return 0
+	need_python
+	local tasks=(lcbench/{126026,126029,146212,167083,167104,167149,167161,167181,167184,167185,167190,167201}/curves) slots cap
+	local run=(python3 bench/search/outside/run.py "$scratch/match" --capped --seeds 5 --tasks "${tasks[@]}")
+	for slots in 1 8; do
+		show "${run[@]}" --workers $slots --budget 50 --methods optuna-tpe optuna-gp:3
+		for cap in 10 14 20 27 35 50; do
+			show "${run[@]}" --workers $slots --budget $cap --methods bayes bayes-guard
+		done
+	done
+	python3 bench/search/outside/match.py "$scratch/match"
+}
+
 section_outside() {
-	if [[ -z ${SEARCH_DATA:-} ]]; then
-		echo "skipped: the benchmarks of other projects, because SEARCH_DATA is not set"
-		return
-	fi
+	has_search_data || return 0
 	need_python
 	local variant single=(--methods optuna-tpe bayes) two=(--tasks {lcbench/167152,rbv2_xgboost/28,rbv2_rpart/41163}/cost)
 	local lcbench=(lcbench/{167168,189873,189906,3945,7593,126025,167200,168330})
@@ -164,12 +181,12 @@ section_outside() {
 		outside "${single[@]}" --tasks {lcbench/167200,rbv2_xgboost/12}/"$variant"
 	done
 	outside "${single[@]}" --tasks arlbench/{brax_hopper_sac,box2d_lunar_lander_dqn,atari_qbert_dqn,minigrid_four_rooms_ppo}
-	outside --tasks "${lcbench[@]}" --seeds 3 --methods optuna-tpe optuna-gp bayes
 	outside "${two[@]}" --seeds 10 --methods random nsga2 bayes optuna-{nsga2,tpe,gp:2}
 	outside "${two[@]}" --workers 8 --methods nsga2 optuna-tpe bayes
 	outside --tasks lcbench/{167152,167200}/cost,size --methods random nsga2 optuna-tpe bayes
 	outside --tasks "${lcbench[@]/%//curves}" --budget 10 --methods bayes{,-stop,-guard} asha:3 optuna-tpe-{median,hyperband,halving}
 	show python3 bench/search/outside/recorded.py grids --families llm finetune vision patience --methods grid-stop grid-guard optuna-tpe-median
+	show python3 bench/search/outside/recorded.py grids --families llm finetune vision patience --methods grid-guard --slots 8 --spread 0.5 --seeds 200
 	show python3 bench/search/outside/recorded.py searches --families finetune --methods bayes bayes-guard optuna-tpe-median
 }
 

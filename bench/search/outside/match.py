@@ -1,7 +1,7 @@
 """Print how many trials, and how much compute, swath needs for the regret of Optuna's searches.
 
 The files are those of run.py with --capped, with several budgets for swath. Optuna does not know its budget, so a
-shorter search of it is the beginning of a longer one. Regret is that of score.py, in percent. Between two budgets,
+shorter search of it is the beginning of a longer one. Regret is that of score.py. Between two budgets,
 its logarithm is interpolated. Compute is counted in full training runs.
 """
 
@@ -34,7 +34,7 @@ def summarize(runs: list[Any], trials: int, best: dict[str, float]) -> Result:
     regrets, computes = defaultdict(list), []
     for run in runs:
         task, first = run["search"]["task"], run["trials"][:trials]
-        regrets[task].append(100 * regret(run | {"trials": first}, best[task]))
+        regrets[task].append(regret(run | {"trials": first}, best[task]))
         computes.append(sum(t["step"] for t in first) / max(t["step"] for t in first))
     return Result(trials, mean(computes), *mean_over_tasks(list(regrets.values())))
 
@@ -65,7 +65,7 @@ def main() -> None:
     for (workers, method, trials), group in sorted(groups.items()):
         r = summarize(group, trials, best)
         results[workers][method].append(r)
-        figures = f"regret {r.regret:.1f} ± {r.error:.1f}, {r.compute:.1f} runs, {len(group)} searches"
+        figures = f"regret {r.regret:.3f} ± {r.error:.3f}, {r.compute:.1f} runs, {len(group)} searches"
         print(f"{workers} slots, {method}, {trials} trials: {figures}")
     for workers, by_method in results.items():
         rivals = [(name, r) for name in by_method if name.startswith("optuna-") for r in by_method[name]]
