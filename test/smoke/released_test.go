@@ -303,14 +303,14 @@ func TestReleasedHomeKeepsRangesAndTheirBaseline(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		initial := harness.JSONValues(t, string(planned)) // the release has created only the first five
+		initial := harness.JSONValues(t, string(planned))
 		plan := swath("plan", filepath.Join(project, "ranged.yaml"), "--limit", fmt.Sprint(len(initial)), "--json")
 		harness.WantCompatibleOutput(t, "plan ranged.yaml --json", string(planned), plan, nil)
 
 		swath("resume", "ranged")
 		swath("status", "ranged", "--json").WantStdout(t, `"state":"finished"`, `"finished":20,`, `"baseline":{"trials":[0],"mean":5000,`)
 		rows := harness.ParseRows(t, swath("results", "ranged", "--format", "jsonl", "--sort", "index"))
-		for i, trial := range initial {
+		for i, trial := range initial[:5] { // the release has created these, and the model proposes the others
 			if want := trial.(map[string]any); rows[i].Trial != want["id"] {
 				t.Errorf("trial %d is %s with %v, want %s with %v", i, rows[i].Trial, rows[i].Params, want["id"], want["params"])
 			}
