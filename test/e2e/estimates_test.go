@@ -22,8 +22,8 @@ func TestPlanOfASearch(t *testing.T) {
 	if n := strings.Count(o.Out, "\n"); n != 11 { // with the head
 		t.Errorf("%d lines instead of the 10 trials that are known:\n%s", n, o.Out)
 	}
-	plan("run_cap: 40").WantStderr(t, "… and 30 more, chosen from the results")
-	plan("run_cap: 40", "--limit", "12").WantStderr(t, "the trials from 10 on are examples")
+	plan("run_cap: 40").WantStderr(t, "… and 32 more, chosen from the results")
+	plan("run_cap: 40", "--limit", "12").WantStderr(t, "the trials from 8 on are examples")
 	plan("run_cap: 40", "--trial-time", "30m", "--slots", "8").WantStderr(t, "trials of 30m00s, 8 at a time: 40 trials take 2h30m and 10.0 GPU hours")
 	plan("run_cap: 40\nmax_concurrent_trials: 2", "--trial-time", "30m", "--slots", "8").WantStderr(t, "trials of 30m00s, 2 at a time: 40 trials take 10h")
 	plan("run_cap: 40\ntime_limit: 2s", "--trial-time", "950ms", "--slots", "1").
