@@ -10,19 +10,20 @@ import (
 	"swath/sweeps/spec"
 )
 
-// swath cannot know whether a script's schedule depends on the total length. So a trial that builds on another one's checkpoint is never
-// presented as a plain run, unless a user has stated that the script can be continued.
+// A script's schedule may depend on the total length. So a stored trial that builds on another one's checkpoint is never presented as a
+// plain run, unless a user has stated that the script can be continued.
 
-// isContinuedByDefault reports whether a trial builds on another one's checkpoint only because that is the default.
+// isContinuedByDefault reports whether a trial of a script builds on another one's checkpoint although nobody has asked for that.
+// Compatibility: needed for data of releases up to a32d2f38.
 func isContinuedByDefault(sw *sweeps.Sweep, file *spec.Spec, t *sweeps.Trial) bool {
-	return t.BuildsOnParent() && !file.TrustsContinuation() && (t.Origin.Kind != sweeps.OriginContinued || slices.Contains(sw.ContinuedByDefault, t.Index))
+	isUnasked := slices.Contains(sw.ContinuedByDefault, t.Index) || (sw.ResumesPromotions && t.Origin.Kind != sweeps.OriginContinued)
+	return t.BuildsOnParent() && isUnasked && file.Trainer == "" && !file.RequestsContinuation()
 }
 
 // continuedWarnings warns about the continued trials that decide the winner. A trial may also have lost only because of its schedule,
 // so these are all extended trials, and the promoted ones with the budget of a winner.
 func (c *Coordinator) continuedWarnings(sw *sweeps.Sweep, file *spec.Spec) sweeps.Warnings {
-	mayHaveContinued := file.Budget != nil || len(sw.ContinuedByDefault) > 0
-	if file.TrustsContinuation() || sw.Counts.Finished == 0 || !mayHaveContinued {
+	if !sw.ResumesPromotions && len(sw.ContinuedByDefault) == 0 {
 		return nil
 	}
 	indices, err := c.continuedTrialsAffectingWinner(sw, file)
@@ -37,14 +38,9 @@ func (c *Coordinator) continuedWarnings(sw *sweeps.Sweep, file *spec.Spec) sweep
 	if len(indices) == 0 {
 		return nil
 	}
-	remedy := "pass --resume to extend next time"
-	if file.Budget != nil {
-		remedy = "set `resume: true` under `budget`"
-	}
 	return sweeps.Warnings{sweeps.WarningForTrials(indices, sweeps.Warning{
 		Kind:    sweeps.WarnContinued,
 		Problem: "continued the checkpoint of another trial, so its result may differ from that of a plain run with its parameters",
-		Fix:     "if nothing in the script, such as a learning rate schedule, depends on the total length, " + remedy,
 	})}
 }
 

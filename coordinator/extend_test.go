@@ -34,7 +34,7 @@ func TestExtendedTrialStartsFromItsParentsCheckpoint(t *testing.T) {
 				}
 				m.train(0, 3)
 				m.said()
-				_, _, err = w.Extend(w.Context(), "s", extension, nil, sweeps.ContinueByDefault)
+				_, _, err = w.Extend(w.Context(), "s", extension, nil, sweeps.ContinueResume)
 				must(w.T, err)
 				if said := m.said(); strings.Contains(said, "from step 1") != c.inherits {
 					w.Errorf("the worker is told %q", said)

@@ -15,7 +15,7 @@ import (
 
 // AddSeeds repeats the configurations of some trials with other seeds, for all folds. It returns why each new trial exists.
 func (c *Coordinator) AddSeeds(ctx context.Context, nameOrID string, request sweeps.SeedRequest) (*sweeps.SweepStatus, []string, error) {
-	return c.addTrials(ctx, nameOrID, sweeps.ContinueFresh, func(sw *sweeps.Sweep, parsed *parsedSpec) ([]*sweeps.Trial, error) {
+	return c.addTrials(ctx, nameOrID, func(sw *sweeps.Sweep, parsed *parsedSpec) ([]*sweeps.Trial, error) {
 		if why := parsed.spec.WhyCannotAddSeeds(); why != "" {
 			return nil, fmt.Errorf("%w: cannot add seeds to sweep %q: %s", sweeps.ErrInvalid, sw.Name, why)
 		}

@@ -14,11 +14,11 @@ import (
 
 // epochMethods has the methods that are measured in epochs instead of trials. Each has its part of a sweep file.
 var epochMethods = map[string]map[string]any{
-	"asha":            {"method": "asha", "budget": map[string]any{"parameter": "epochs"}},
-	"asha-guard":      {"method": "asha", "budget": map[string]any{"parameter": "epochs", "guard": true}},
+	"asha":            {"method": "asha", "budget": map[string]any{"parameter": "epochs", "guard": false}},
+	"asha-guard":      {"method": "asha", "budget": map[string]any{"parameter": "epochs"}},
 	"bayes-full":      {"method": "bayes"},
-	"bayes-stop":      {"method": "bayes", "early_terminate": map[string]any{"type": "asha"}},
-	"bayes-guard":     {"method": "bayes", "early_terminate": map[string]any{"type": "asha", "guard": true}},
+	"bayes-stop":      {"method": "bayes", "early_terminate": map[string]any{"type": "asha", "guard": false}},
+	"bayes-guard":     {"method": "bayes", "early_terminate": map[string]any{"type": "asha"}},
 	"hyperband":       {"method": "hyperband", "budget": map[string]any{"parameter": "epochs", "passes": 100}},
 	"hyperband-bayes": {"method": "hyperband", "budget": map[string]any{"parameter": "epochs", "passes": 100, "sampler": "bayes"}},
 }
@@ -76,19 +76,15 @@ func RunWithEpochBudget(p *Problem, method string, trials int, seed uint64) (reg
 		if err != nil {
 			return nil, err
 		}
-		epochsOf := func(t sweeps.Params) int { v, _ := t.Get("epochs"); return int(v.(int64)) }
-		firstEpoch := 0
-		if l := planned.Lineage; l != nil && l.Parent != index { // a promoted trial continues where its parent ended
-			firstEpoch = epochsOf(rows[l.Parent].Params)
-		}
+		epochs, _ := planned.Params.Get("epochs") // a promoted trial trains from the beginning
 		if pruner != nil {
 			pruner.Begin(index, file.PrunerTrialInfo(index, planned.Params, planned.Origin.Kind))
 		}
 		var summary sweeps.Summary
 		class := sweeps.ClassOK
-		for k, loss := range p.Curve(pointOf(p.Space, planned.Params))[firstEpoch:epochsOf(planned.Params)] {
+		for k, loss := range p.Curve(pointOf(p.Space, planned.Params))[:epochs.(int64)] {
 			counter.recordEpoch(loss)
-			point := sweeps.Point{Step: int64(firstEpoch + k + 1), Value: loss}
+			point := sweeps.Point{Step: int64(k + 1), Value: loss}
 			summary = summary.Add(point)
 			if pruner != nil && pruner.Report(index, point).Stop {
 				class = sweeps.ClassStopped

@@ -63,6 +63,10 @@ func newCoordinator(s *stores, dir, backups string, cfg coordinator.Config) *coo
 		t, _ := builtin.Lookup(name)
 		cfg.EpochMetrics[name] = t.EpochMetrics()
 	}
+	cfg.TrainerContinues = func(name, param string, params sweeps.Params) bool {
+		t, _ := builtin.Lookup(name)
+		return t.Continues != nil && t.Continues(param, params) == nil
+	}
 	cfg.References, cfg.WriteError = s.References, s.WriteError
 	cfg.Backup = func(w io.Writer) error { return backup.WriteArchive(w, s.Snapshot) }
 	cfg.FindInBackup = func(from, sweep string) (files.SweepBackup, error) {

@@ -167,7 +167,7 @@ func (e *sweepOutcome) describeUntriedValues(file *spec.Spec) string {
 	case !e.canExtend(file):
 		return "your line has " + values
 	}
-	return fmt.Sprintf("your line has %s; try that with `swath extend %s --best 1 %[1]s --fresh`", values, shell.Quote(e.Name))
+	return fmt.Sprintf("your line has %s; try that with `swath extend %s --best 1 %[1]s`", values, shell.Quote(e.Name))
 }
 
 // allFailuresReplaced reports whether the search has replaced every failed trial, so that there is nothing to rerun.

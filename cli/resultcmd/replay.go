@@ -61,6 +61,7 @@ func (a *commands) replayEarlyStopping(ctx context.Context, sweep string, opt re
 		return fmt.Errorf("sweep %s has no objective to compare trials by\nhint: set `metric` in the sweep file", st.Name)
 	}
 	a.printResultWarnings(st, "")
+	file.UseRulesOf(st.Sweep)
 	rule := file.EarlyTerminate
 	if opt.rule != "" {
 		if rule, err = a.readEarlyStopRule(opt.rule, file.Objective); err != nil {

@@ -48,9 +48,9 @@ func (f *File) CheckTrainer() error {
 				return f.Spec.ErrorAt("continue", "continue: %s, or remove `continue` (in trial %d)", console.ErrorLine(err), i)
 			}
 		}
-		if b := f.Spec.Budget; err == nil && b != nil && b.Resume {
+		if b := f.Spec.Budget; err == nil && b != nil && b.Resume && f.Spec.RequestsContinuation() {
 			if err := checkContinue(t, b.Parameter, p.Params); err != nil {
-				return f.Spec.ErrorAt("budget", "budget: %s, or start each training run from scratch with budget: {parameter: %s, resume: false}", console.ErrorLine(err), b.Parameter)
+				return f.Spec.ErrorAt("budget", "budget: %s, or use method asha without `resume`", console.ErrorLine(err))
 			}
 			if err := f.checkAdjustableParams(t); err != nil {
 				return err

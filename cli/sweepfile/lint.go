@@ -174,17 +174,6 @@ func (f *File) lintResumeOption() []lintWarning {
 	}}
 }
 
-// lintBudget recommends stating whether promoted trials resume, because only the user knows the script's schedule.
-func (f *File) lintBudget() []lintWarning {
-	if b := f.Spec.Budget; b == nil || !b.Resume || f.Spec.TrustsContinuation() {
-		return nil
-	}
-	return []lintWarning{{
-		FileError: f.Spec.ErrorAt("budget", "promoted trials resume from the checkpoints of shorter ones, so they may differ from plain runs"),
-		hint:      "set `resume: false` under `budget`, or `resume: true` if nothing in the script, such as a learning rate schedule, depends on " + f.Spec.Budget.Parameter,
-	}}
-}
-
 // lintRunCap warns if ASHA has too few trials to reach the full length.
 func (f *File) lintRunCap() []lintWarning {
 	least := f.Plan.FullLengthRunCap()

@@ -66,7 +66,7 @@ func (s *State) voidPromotionIfNotResumed(sw *sweep, t *sweeps.Trial, out sweeps
 	s.warn(sw, t, sweeps.Warning{
 		Kind:    sweeps.WarnFromScratch,
 		Problem: problem,
-		Fix:     "to save that time, make the script load its checkpoint and continue counting from its step\notherwise, set `resume: false` under `budget`",
+		Fix:     "to save that time, make the script load its checkpoint and continue counting from its step",
 	})
 	return out, true
 }

@@ -56,7 +56,7 @@ func (s *State) onRound(now time.Time, e Round) {
 		s.endSweep(now, sw)
 	case len(e.Trials) > 0:
 		sw.roundQuestion = 0
-		sw.addExtraTrials(s, e.Trials, sweeps.ContinueFresh)
+		sw.addExtraTrials(s, e.Trials)
 	default:
 		if e.Reason != "" {
 			sw.Reason = e.Reason

@@ -117,15 +117,10 @@ type earlyAndFinalCost struct {
 
 // setEarlyRankWarningFromStep compares the values by trial at the first step where a trial was stopped with the final results.
 func (c *Conclusion) setEarlyRankWarningFromStep(values map[int64]float64) {
-	switch c.file.EarlyTerminate.(type) {
-	case search.Hyperband, search.Median: // these rank trials by early values
-	default:
-		return // the other rules do not compare trials
+	if ranksByEarlyValues, _ := spec.Guard(c.file.EarlyTerminate); !ranksByEarlyValues {
+		return
 	}
-	fix := "set `guard: true` or a larger `min_iter` in `early_terminate`"
-	if spec.HasGuard(c.file.EarlyTerminate) {
-		fix = "the guard limits this risk, and a larger `min_iter` reduces it further"
-	}
+	const fix = "raise `min_iter` in `early_terminate`"
 	for _, part := range append(slices.Clip(c.Parts), c) {
 		if part.Parts == nil {
 			part.EarlyRankWarning = earlyRankWarning(part.earlyAndFinalCosts(values), fmt.Sprint("step ", c.ranking.commonStep), fix)
@@ -182,9 +177,6 @@ func (c *Conclusion) setEarlyRankWarningFromBudgets() {
 		}
 	}
 	fix := "raise the minimum of " + c.roles.budgetParams[0]
-	if c.file.Method == spec.ASHA && !c.file.Budget.Guard {
-		fix = "set `guard: true` in `budget`, or " + fix
-	}
 	c.EarlyRankWarning = earlyRankWarning(list, c.namer.displayName(c.roles.budgetParams[0])+" "+results.FormatNumber(smallest), fix)
 }
 

@@ -24,13 +24,13 @@ func TestReplayComparesWithinSeparateValues(t *testing.T) {
 		}
 		trials = append(trials, r)
 	}
-	const median = "{type: median, min_iter: 3, min_trials: 2}"
+	const median = "{type: median, min_iter: 3, min_trials: 2, guard: false}"
 	for _, c := range []struct {
 		rule, role, warning string
 		stopped             []int64
 	}{
 		{median, ", role: separate", "", []int64{2, 5}},
-		{"{type: asha, min_iter: 3, eta: 2}", ", role: separate", "", []int64{2, 5}},
+		{"{type: asha, min_iter: 3, eta: 2, guard: false}", ", role: separate", "", []int64{2, 5}},
 		{median, "", "add role: separate", []int64{2, 3, 4, 5}},
 		{median, ", role: tune", "", []int64{2, 3, 4, 5}},
 		{"{type: threshold, value: 5}", ", role: separate", "one threshold", []int64{3, 4, 5}},
@@ -56,7 +56,7 @@ func TestReplayComparesWithinSeparateValues(t *testing.T) {
 
 // A replay knows the constrained metrics, as the pruner of a running sweep does.
 func TestReplayComparesOnlyWithRivals(t *testing.T) {
-	file, err := spec.Parse([]byte(`{program: train.py, method: grid, metric: {name: loss, goal: minimize}, early_terminate: {type: asha},
+	file, err := spec.Parse([]byte(`{program: train.py, method: grid, metric: {name: loss, goal: minimize}, early_terminate: {type: asha, guard: false},
   constraints: [metrics.size <= 10], parameters: {x: {values: [0, 1, 2, 3]}}}`), "sweep.yaml")
 	if err != nil {
 		t.Fatal(err)

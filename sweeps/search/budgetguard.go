@@ -88,12 +88,15 @@ func (a ASHA) auditedLineages(runs []Run) map[int]bool {
 	audits := map[int]bool{}
 	spent := 0.0
 	full := a.Guard[a.Rungs-1]
+	for rung := 0; !a.Resumes && rung < a.Rungs-1; rung++ {
+		full += a.Guard[rung]
+	}
 	for i, r := range runs {
 		if r.First == i && i >= DefaultInitialPoints && float64(len(audits))*full <= auditShare*spent {
 			audits[i] = true
 		}
 		spent += a.Guard[r.Rung]
-		if r.First != i {
+		if r.First != i && a.Resumes {
 			spent -= a.Guard[r.Rung-1]
 		}
 	}

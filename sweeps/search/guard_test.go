@@ -87,6 +87,27 @@ func TestGuardWaitsForACompleteTrial(t *testing.T) {
 	}
 }
 
+func TestRunningTrialLeadsOnceHalfOfTheTimeHasPassed(t *testing.T) {
+	for name, c := range map[string]struct {
+		leader, curve []sweeps.Point
+		want          int64
+	}{
+		"a stuck trial":                  {straight(2, 1), straight(9, 9), 2},
+		"one that needs twice the steps": {straight(2, 1), straight(9, 5), 0},
+		"a leader that has diverged":     {append(straight(2, 1)[:8], sweeps.Point{Step: 9, Value: math.NaN()}), straight(9, 9), 0},
+	} {
+		p := NewPruner(guardedASHA)
+		p.isOverdue = true
+		p.Begin(0, named("running"))
+		for _, point := range c.leader {
+			p.Report(0, point)
+		}
+		if got := train(p, 1, named(name), c.curve); got != c.want {
+			t.Errorf("%s: the trial was stopped at step %d, want %d", name, got, c.want)
+		}
+	}
+}
+
 func TestGuardExplainsItsStop(t *testing.T) {
 	p := NewPruner(guardedASHA)
 	train(p, 4, named("leader"), straight(-0.5, -0.9))

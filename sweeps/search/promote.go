@@ -110,6 +110,8 @@ type ASHA struct {
 	Eta   float64
 	// Guard has the budget of each rung if the guard is on; see budgetguard.go.
 	Guard []float64
+	// Resumes says that a promoted run trains only for the difference between two budgets.
+	Resumes bool
 }
 
 // Next implements [Promoter].

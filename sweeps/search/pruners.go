@@ -9,6 +9,8 @@ type Pruners struct {
 	criteria  Criteria
 	byProblem map[string]*Pruner
 	problems  map[int64]string // by trial
+	// IsOverdue says that half of the sweep's hard time limit has passed; see guard.go.
+	IsOverdue bool
 }
 
 // NewPruners returns pruners that apply a rule.
@@ -41,7 +43,9 @@ func (p *Pruners) End(trial int64, complete bool) { p.prunerOf(trial).End(trial,
 
 // Report calls [Pruner.Report].
 func (p *Pruners) Report(trial int64, point sweeps.Point) Verdict {
-	return p.prunerOf(trial).Report(trial, point)
+	pruner := p.prunerOf(trial)
+	pruner.isOverdue = p.IsOverdue
+	return pruner.Report(trial, point)
 }
 
 // ValueCount calls [Pruner.ValueCount].

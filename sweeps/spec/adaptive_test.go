@@ -238,11 +238,13 @@ func TestASearchEnds(t *testing.T) {
 func TestEarlyTerminate(t *testing.T) {
 	const base = "program: a\nmethod: grid\nmetric: {name: acc, goal: maximize}\nparameters: {a: {values: [1, 2]}}\nearly_terminate: "
 	for text, want := range map[string]EarlyStop{
-		"{type: hyperband, min_iter: 3}":                  search.Hyperband{MinIter: 3, Eta: 3, Strict: true},
-		"{type: hyperband, min_iter: 3, max_iter: 27}":    search.Hyperband{MinIter: 3, Eta: 3, Strict: true},
-		"{type: hyperband, max_iter: 27, s: 2, eta: 2.5}": search.Hyperband{MaxIter: 27, S: 2, Eta: 2.5, Strict: true},
-		"{type: asha, strict: false}":                     search.Hyperband{ASHA: true, MinIter: 1, Eta: 3, Strict: true},
-		"{type: median}":                                  search.Median{MinIter: 1, MinTrials: 5},
+		"{type: hyperband, min_iter: 3}":                  search.Hyperband{MinIter: 3, Eta: 3, Strict: true, Guard: true},
+		"{type: hyperband, min_iter: 3, max_iter: 27}":    search.Hyperband{MinIter: 3, Eta: 3, Strict: true, Guard: true},
+		"{type: hyperband, max_iter: 27, s: 2, eta: 2.5}": search.Hyperband{MaxIter: 27, S: 2, Eta: 2.5, Strict: true, Guard: true},
+		"{type: asha, strict: false}":                     search.Hyperband{ASHA: true, MinIter: 1, Eta: 3, Strict: true, Guard: true},
+		"{type: median}":                                  search.Median{MinIter: 1, MinTrials: 5, Guard: true},
+		"{type: median, guard: false}":                    search.Median{MinIter: 1, MinTrials: 5},
+		"{type: asha, guard: false}":                      search.Hyperband{ASHA: true, MinIter: 1, Eta: 3, Strict: true},
 		"{type: threshold, value: 0.3, min_iter: 2}":      search.Threshold{Limit: -0.3, MinIter: 2},
 		"{type: plateau, patience: 4, min_delta: 0.01}":   search.Plateau{Patience: 4, MinDelta: 0.01},
 	} {

@@ -22,8 +22,8 @@ type Budget struct {
 	Eta float64
 	// Sampler is the method that chooses new points.
 	Sampler Method
-	// Resume says that a promoted training resumes from a checkpoint, if there is one. Otherwise it starts from
-	// scratch.
+	// Resume says that a promoted trial may resume from a checkpoint, if there is one. Otherwise it starts from scratch. By default, only
+	// a population and a built-in trainer do, because a script's schedule may depend on the total length.
 	Resume bool
 	// ResumeStated says that the file has the key resume, so that Resume is the user's decision and not the default.
 	ResumeStated bool
@@ -55,16 +55,35 @@ func (s *Spec) ContinuesTrials() bool {
 	return s.Continue != "" || (s.Budget != nil && s.Budget.Resume)
 }
 
-// TrustsContinuation reports whether a trial that continues another one counts as a plain run: the file states that, the method changes
-// parameters during training anyway, or the trainer is built in, and refuses a checkpoint that had another schedule.
-func (s *Spec) TrustsContinuation() bool {
-	return s.Trainer != "" || s.requestsContinuation()
-}
-
-// requestsContinuation reports whether the file explicitly asks that trials continue each other.
-func (s *Spec) requestsContinuation() bool {
+// RequestsContinuation reports whether the file explicitly asks that trials continue each other.
+func (s *Spec) RequestsContinuation() bool {
 	budgetResumes := s.Budget != nil && s.Budget.Resume && s.Budget.ResumeStated
 	return s.ChangesParametersDuringTraining() || s.Continue != "" || budgetResumes
+}
+
+// TrainerContinues reports whether a built-in trainer gives the result of a plain run with params, if it resumes from the checkpoint of a
+// trial that had a lower value of one parameter.
+type TrainerContinues func(trainer, param string, params sweeps.Params) bool
+
+// promotionResumes reports whether a promoted trial with these parameters resumes from a checkpoint.
+func (s *Spec) promotionResumes(params sweeps.Params) bool {
+	if s.Trainer != "" && s.Budget.Resume && !s.RequestsContinuation() {
+		return s.TrainerContinues != nil && s.TrainerContinues(s.Trainer, s.Budget.Parameter, params)
+	}
+	return s.Budget.Resume
+}
+
+// ExtensionResumes reports whether a trial that extends another one resumes from its checkpoint, unless the user decides that.
+func (s *Spec) ExtensionResumes(parent, params sweeps.Params) bool {
+	if s.RequestsContinuation() || s.Trainer == "" || s.TrainerContinues == nil {
+		return s.RequestsContinuation()
+	}
+	for name, value := range params {
+		if !identicalValues(parent[name], value) && !s.TrainerContinues(s.Trainer, name, params) {
+			return false
+		}
+	}
+	return true
 }
 
 // ChangesParametersDuringTraining reports whether parameters may change in the middle of a training.
@@ -79,7 +98,7 @@ func (s *Spec) promoter() search.Promoter {
 	case PBT:
 		return search.Population{Members: b.Population, Generations: len(b.Rungs), Seed: s.Seed}
 	default:
-		asha := search.ASHA{Rungs: len(b.Rungs), Eta: b.Eta}
+		asha := search.ASHA{Rungs: len(b.Rungs), Eta: b.Eta, Resumes: b.Resume}
 		for i := 0; b.Guard && i < len(b.Rungs); i++ {
 			asha.Guard = append(asha.Guard, asNumber(b.Rungs[i]))
 		}
@@ -150,9 +169,9 @@ var budgetKeys = map[Method][]string{
 
 // decodeBudget decodes the budget key: the name of a parameter, or a mapping.
 func (d *decoder) decodeBudget(s *Spec, n *yaml.Node) *Budget {
-	b := &Budget{Eta: 3, Sampler: Random, Resume: true, Population: 8, Passes: 1}
+	b := &Budget{Eta: 3, Sampler: Random, Resume: s.Method == PBT || s.Trainer != "", Population: 8, Passes: 1}
 	if s.Method == ASHA {
-		b.Sampler = Bayes
+		b.Sampler, b.Guard = Bayes, true
 	}
 	keys := budgetKeys[s.Method]
 	if keys == nil {

@@ -80,7 +80,7 @@ zip: [width, heads]
 // A promoted trial differs from the one that it continues from in its budget, and in what is computed from that.
 func TestPromotedTrials(t *testing.T) {
 	for _, method := range []string{"asha", "hyperband"} {
-		for _, budget := range []string{"epochs", "{parameter: epochs, sampler: tpe}", "{parameter: epochs, resume: false}"} {
+		for _, budget := range []string{"epochs", "{parameter: epochs, sampler: tpe, resume: true}", "{parameter: epochs, resume: false}"} {
 			_, plan, err := Read(fmt.Appendf(nil, promotionSweep, method, budget), "s.yaml")
 			if err != nil {
 				t.Fatal(err)
@@ -112,7 +112,7 @@ func TestPromotedTrials(t *testing.T) {
 					if epochs != before["epochs"].(int64)*3 || string(want.JSON()) != string(p.Params.JSON()) {
 						t.Errorf("%s, trial %d has %s and goes on from %s", method, i, p.Params.JSON(), before.JSON())
 					}
-					if resumes := !strings.Contains(budget, "false"); resumes != (p.Checkpoint != nil) || resumes && (p.Checkpoint.Attempt != 0 || p.Checkpoint.Step != from) {
+					if resumes := strings.Contains(budget, "true"); resumes != (p.Checkpoint != nil) || resumes && (p.Checkpoint.Attempt != 0 || p.Checkpoint.Step != from) {
 						t.Errorf("%s, trial %d goes on from trial %d with checkpoint %+v", method, i, from, p.Checkpoint)
 					}
 				}

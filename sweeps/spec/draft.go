@@ -70,10 +70,6 @@ func (f Draft) SweepFile() (file []byte, missing []string) {
 
 	var b strings.Builder
 	f.writeProgram(&b, Grid)
-	if i := slices.IndexFunc(options, func(o command.Declaration) bool { return strings.Contains(o.Parameter, "sched") }); i >= 0 {
-		fmt.Fprintf(&b, "# For a larger search, use `method: bayes` with `early_terminate: {type: asha, guard: true}`.\n"+
-			"# `method: asha` cannot continue a schedule that depends on the total length; see %s.\n", options[i].Parameter)
-	}
 	if f.Subcommand != "" {
 		fmt.Fprintf(&b, "command: ['${env}', '${interpreter}', '${program}', %s, '${args}']\n", YAMLString(f.Subcommand))
 	}

@@ -32,16 +32,13 @@ func (d *decoder) decodeOutputs(s *Spec, given keyLookup) {
 		d.warnf(n, "warm has no effect with outputs, because each trial imports its own copy of the source files")
 		s.Warm = false
 	}
-	continues := s.requestsContinuation()
+	continues := s.RequestsContinuation()
 	s.ResumeDisabled = !continues
 	if n, ok := given("resume"); ok {
 		s.ResumeDisabled = !d.decodeBool(n, "resume")
 		if s.ResumeDisabled && continues {
 			d.errorf(n, "resume is false, but the trials of this sweep continue each other; hint: remove the key")
 		}
-	}
-	if s.ResumeDisabled && s.Budget != nil {
-		s.Budget.Resume = false
 	}
 }
 

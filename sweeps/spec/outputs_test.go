@@ -19,7 +19,7 @@ func TestOutputsAreRestoredOnlyOnRequest(t *testing.T) {
 		"method: pbt\nbudget: epochs":             {false, true},
 		asha + "}":                                {true, false},
 		asha + ", resume: true}":                  {false, true},
-		asha + "}\nresume: true":                  {false, true},
+		asha + "}\nresume: true":                  {false, false},
 		asha + ", resume: false}\nresume: true\n": {false, false},
 	} {
 		s, err := Parse([]byte(outputsHead+`outputs: [./a/, 'b\c', ../out, a]`+"\n"+keys), "s.yaml")

@@ -266,7 +266,7 @@ func (p *Plan) continueTrial(index int64, decision search.Decision, predecessor,
 	}
 	how := fmt.Sprintf("it starts from scratch, because trial %d left no checkpoint", from.Index)
 	switch {
-	case !b.Resume:
+	case !p.spec.promotionResumes(params):
 		how = "it starts from scratch"
 	case failedResume != nil:
 		how = fmt.Sprintf("it starts from scratch, because trial %d could not continue from its checkpoint", failedResume.Index)

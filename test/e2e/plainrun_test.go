@@ -49,68 +49,115 @@ func (p plainRuns) want(index, loss, command string) {
 	}
 }
 
-func TestExtendedTrialIsNotPresentedAsAPlainRun(t *testing.T) {
+func TestExtendedTrialEqualsAPlainRun(t *testing.T) {
 	t.Parallel()
 	const keys = "method: grid\ncheckpoints: {keep_last: 9}\nparameters: {x: {value: 1}, epochs: {value: 2}}"
 	p := newPlainRuns(t, keys, decaying)
 	p.do("run FILE")
-	p.do("extend s/0 epochs=4").WantStderr(t, "warning: trial 1 continued the checkpoint of another trial")
-	p.do("results s --json").WantStdout(t, `"kind":"continued"`)
-	p.want("1", "941", "rerun s/1 --fresh")
-	p.do("rerun s/1 --fresh")
+	p.do("extend s/0 epochs=4").WantStdout(t, "with epochs=4, from the beginning")
 	p.want("1", "901", "")
-	p.do("extend s/0 epochs=5 --fresh").WantStdout(t, "with epochs=5, from the beginning")
-	p.want("2", "851", "")
 	p.do("extend s/0 epochs=3 --resume")
-	p.want("3", "961", "")
+	p.want("2", "961", "")
 
 	ignores := newPlainRuns(t, keys, continuedScript(":"))
 	ignores.do("run FILE")
-	ignores.do("extend s/0 epochs=3").WantStderr(t, "trial 1 did not resume")
+	ignores.do("extend s/0 epochs=3 --resume").WantStderr(t, "trial 1 did not resume")
 	ignores.want("1", "701", "")
 }
 
-func TestPromotedWinnerIsNotPresentedAsAPlainRun(t *testing.T) {
+// A statement under budget holds for extend too, and the key resume of outputs is none.
+func TestPromotedWinnerEqualsAPlainRun(t *testing.T) {
 	t.Parallel()
-	for stated, c := range map[string]struct{ loss, command string }{
-		"": {"941", "rerun s/2 --fresh"}, ", resume: true": {"941", ""}, ", resume: false": {"901", ""},
+	for keys, c := range map[string]struct{ loss, extension string }{
+		"}":                             {"901", "from the beginning"},
+		", resume: false}":              {"901", "from the beginning"},
+		"}\noutputs: out\nresume: true": {"901", "from the beginning"},
+		", resume: true}":               {"941", "from the checkpoint"},
 	} {
-		p := newPlainRuns(t, "method: asha\nbudget: {parameter: epochs, eta: 2"+stated+"}\nparameters: {x: {values: [1, 2]}, epochs: {values: [2, 4]}}", decaying)
-		if o := p.do("run FILE --slots 1"); strings.Contains(o.Err, "hint: set `resume: false`") != (stated == "") {
-			t.Errorf("with %q:\n%s", stated, o.Transcript())
-		}
-		if p.want("2", c.loss, c.command); c.command != "" {
-			p.do(c.command)
-			p.want("2", "901", "")
-		}
+		p := newPlainRuns(t, "method: asha\nbudget: {parameter: epochs, eta: 2"+keys+"\nparameters: {x: {values: [1, 2]}, epochs: {values: [2, 4]}}", decaying+"\necho >out")
+		p.do("run FILE --slots 1")
+		p.want("2", c.loss, "")
+		p.do("extend s/2 epochs=5").WantStdout(t, c.extension)
+		p.do("extend s/2 epochs=6 --fresh").WantStdout(t, "from the beginning")
 	}
 }
 
-func TestContinuedTrialIsNotReusedAsAPlainRun(t *testing.T) {
-	t.Parallel()
-	p := newPlainRuns(t, "method: grid\nparameters: {x: {value: 1}, epochs: {value: 2}}", decaying)
-	p.do("run FILE")
-	p.do("extend s/0 epochs=4")
-	p.do("run FILE --name longer --set epochs=4 --reuse")
-	p.do("results longer --format csv --columns loss.last").WantStdout(t, "\n901\n")
-}
-
-// The script loads its weights, and then trains the full length again.
-func TestInterruptedTrialThatTrainsLonger(t *testing.T) {
-	t.Parallel()
-	p := newPlainRuns(t, "method: grid\nretries: 1\nretry_delay: 1ms\nparameters: {weights: {value: '${resume}'}}", `loss=100
+// overtraining loads its weights, and then trains the full length again. A plain run ends at x - 30. The trial with x=100 crashes in its
+// second epoch if the number of its attempt matches a pattern.
+func overtraining(crashes string) string {
+	return `loss=$x
 [ -z "$weights" ] || read loss < $weights
 for epoch in 1 2 3; do
   loss=$((loss - 10)); echo $loss > $SWATH_CHECKPOINT_DIR/last.keras
   echo "{\"step\": $epoch, \"loss\": $loss, \"checkpoint\": \"last.keras\"}" >> $SWATH_REPORT
-  [ $epoch$SWATH_ATTEMPT != 21 ] || exit 1
-done`)
-	if o := p.do("run FILE").WantStderr(t, "trial 0 may have trained longer"); strings.Contains(o.Err, "${resume}") {
-		t.Errorf("a hint advises what the file has:\n%s", o.Transcript())
+  case $x-$epoch-$SWATH_ATTEMPT in 100-2-` + crashes + `) exit 1; esac
+done`
+}
+
+func TestInterruptedTrialThatTrainsLonger(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ rival, crashes, warning, results string }{
+		"it wins anyway":       {"105", "1", "trial 1 got another attempt", "0,finished,1,75\n1,finished,3,70\n"},
+		"it only seems to win": {"95", "1", "trial 1 got another attempt", "0,finished,1,65\n1,finished,3,70\n"},
+		"it is beaten":         {"60", "1", "trial 1 is not ranked", "0,finished,1,30\n1,cancelled,2,\n"},
+		"it does so twice":     {"95", "[13]", "trial 1 is not ranked", "0,finished,1,65\n1,cancelled,4,\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p := newPlainRuns(t, "method: grid\nretries: 1\nretry_delay: 1ms\nparameters: {weights: {value: '${resume}'}, x: {values: ["+c.rival+", 100]}}", overtraining(c.crashes))
+			p.do("run FILE --slots 1").WantStderr(t, c.warning)
+			o := p.do("results s --format csv --sort index --columns index,state,attempts,loss").WantStdout(t, c.results)
+			if affectsWinner := c.crashes != "1"; strings.Contains(o.Err, "warning:") != affectsWinner {
+				t.Errorf("the results must have a warning only if the unranked trial might win:\n%s", o.Transcript())
+			}
+		})
 	}
+}
+
+func TestUserAcceptsATrialThatTrainedLonger(t *testing.T) {
+	t.Parallel()
+	p := newPlainRuns(t, "method: grid\nretries: 1\nretry_delay: 1ms\nparameters: {weights: {value: '${resume}'}, x: {values: [60, 100]}}", overtraining("1"))
+	p.do("run FILE --slots 1")
+	p.do("discard s/1 --undo")
+	p.want("1", "50", "")
+	p.do("rerun s/1 --yes")
+	p.want("1", "70", "")
+}
+
+// Its members are meant to build on their checkpoints, and cannot be trained again from the beginning.
+func TestPopulationKeepsATrialThatTrainedLonger(t *testing.T) {
+	t.Parallel()
+	p := newPlainRuns(t, "method: pbt\nbudget: {parameter: epochs, population: 2}\nrun_cap: 1\nretries: 1\nretry_delay: 1ms\n"+
+		"parameters: {weights: {value: '${resume}'}, x: {value: 100}, lr: {min: 0.1, max: 0.9}, epochs: {values: [3, 6]}}", overtraining("1"))
+	p.do("run FILE --slots 1").WantStderr(t, "trial 0 may have trained longer")
 	p.want("0", "50", "rerun s/0 --fresh")
-	p.do("rerun s/0 --fresh")
-	p.want("0", "70", "")
+}
+
+// The checkpoint of a cosine schedule would fail the trial.
+func TestBuiltInTrainerResumesOnlyIfItsScheduleAllows(t *testing.T) {
+	t.Parallel()
+	for schedule, c := range map[string]struct{ promotion, extension string }{
+		"constant": {"it resumes from the checkpoint", "from the checkpoint"},
+		"cosine":   {"it starts from scratch", "from the beginning"},
+	} {
+		p := plainRuns{t, t.TempDir(), harness.WriteTempFile(t, "s.yaml", `name: s
+trainer: vit
+method: asha
+budget: {parameter: epochs, eta: 2}
+metric: {name: test_accuracy, goal: maximize}
+parameters:
+  dataset: {value: shapes}
+  train_images: {value: 32}
+  test_images: {value: 32}
+  schedule: {value: `+schedule+`}
+  learning_rate: {values: [1e-3, 1e-4]}
+  epochs: {values: [1, 2]}
+`)}
+		p.do("run FILE --slots 1")
+		p.do("explain s/2").WantStdout(t, c.promotion)
+		p.do("extend s/2 epochs=3").WantStdout(t, c.extension)
+		p.do("extend s/2 epochs=3 learning_rate=0.01").WantStdout(t, "from the beginning")
+	}
 }
 
 // swath does not know the name of the script's file.

@@ -51,7 +51,7 @@ func TestFollowingTheAdvice(t *testing.T) {
 			}
 
 			before := len(laptop.trials())
-			laptop.followAdvice(laptop.ok("swath extend lr-search/best epochs=20").WantStdout(t, "from the checkpoint"))
+			laptop.followAdvice(laptop.ok("swath extend lr-search/best epochs=20").WantStdout(t, "from the beginning"))
 			rows := laptop.trials()
 			if len(rows) != before+1 || laptop.winner().Trial != before {
 				t.Fatalf("training longer added %d trials, and the winner is %+v", len(rows)-before, laptop.winner())

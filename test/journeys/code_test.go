@@ -87,7 +87,7 @@ func TestAFixAfterEarlyStopping(t *testing.T) {
 	laptop := newLab(t).laptop
 	laptop.write("project/train.py", scaledLoss)
 	laptop.write("project/sweep.yaml", "name: s\nprogram: train.py\nmethod: grid\nmetric: {name: val_loss, goal: minimize}\n"+
-		"parameters: {batch: {values: [64, 16]}}\nearly_terminate: {type: asha, guard: true}\nretries: 0\n")
+		"parameters: {batch: {values: [64, 16]}}\nearly_terminate: {type: asha}\nretries: 0\n")
 	laptop.run("swath run sweep.yaml --slots 1").Want(t, 1)
 	laptop.ok("sed -i 's/^SCALE = .*/SCALE = 1/' train.py && swath rerun s --failed")
 	laptop.ok("swath explain s/1").WantStdout(t, "at its present pace", "that trial 0 had by then")

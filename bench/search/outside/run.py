@@ -28,12 +28,12 @@ from tasks import Task
 
 METHODS: dict[str, dict[str, Any]] = {
     **{method: {"method": method} for method in ("random", "bayes", "tpe", "cmaes", "nsga2")},
-    "bayes-stop": {"method": "bayes", "early_terminate": {"type": "asha"}},
-    "bayes-guard": {"method": "bayes", "early_terminate": {"type": "asha", "guard": True}},
-    "grid-stop": {"method": "grid", "early_terminate": {"type": "asha"}},
-    "grid-guard": {"method": "grid", "early_terminate": {"type": "asha", "guard": True}},
-    "asha": {"method": "asha", "budget": {"parameter": "epochs"}},
-    "asha-guard": {"method": "asha", "budget": {"parameter": "epochs", "guard": True}},
+    "bayes-stop": {"method": "bayes", "early_terminate": {"type": "asha", "guard": False}},
+    "bayes-guard": {"method": "bayes", "early_terminate": {"type": "asha"}},
+    "grid-stop": {"method": "grid", "early_terminate": {"type": "asha", "guard": False}},
+    "grid-guard": {"method": "grid", "early_terminate": {"type": "asha"}},
+    "asha": {"method": "asha", "budget": {"parameter": "epochs", "guard": False}},
+    "asha-guard": {"method": "asha", "budget": {"parameter": "epochs"}},
 }
 
 
@@ -179,9 +179,9 @@ def simulate(task: Task, search: Swath | Optuna, budget: int, workers: int, seed
             length, rng = params.pop("epochs", task.epochs), np.random.default_rng([seed, index])
             if proposal["parent"] == index:
                 trials.append(Trial(*task.train(params, rng), task.truth(params), rng.lognormal(0, 0.3), length))
-            else:  # a promoted trial resumes from its parent's checkpoint
+            else:  # a promoted trial trains from the beginning
                 parent = trials[proposal["parent"]]
-                trials.append(Trial(parent.curve, "ok", parent.truth, parent.pace, length, parent.step))
+                trials.append(Trial(parent.curve, "ok", parent.truth, parent.pace, length))
             heapq.heappush(running, (now + trials[index].pace, index))
         if not running:
             break
