@@ -14,6 +14,7 @@ import (
 type Column struct {
 	field       field
 	isRequested bool // the user named it
+	isLastValue bool // of the objective, beside its result
 	rank        int  // when a table that is too wide leaves the column out, see tabular.Column
 }
 
@@ -40,6 +41,8 @@ func (c Column) heading() string {
 		return "trial"
 	case c.field.name == breaksColumn && c.field.isShadowable && !c.isRequested:
 		return violationsColumn
+	case c.isLastValue:
+		return LastValueHeading(c.field.name)
 	}
 	return c.field.name
 }
@@ -104,7 +107,7 @@ func DefaultColumns(fields Fields, objective sweeps.Objective) []Column {
 		add(rankParam, fields.paramColumn(name))
 	}
 	if name := objective.Name; name != "" && fields.bestDiffersFromLast[name] {
-		add(rankState, fields.metricColumn(name))
+		add(rankState, Column{field: fields.metricColumn(name).field, isLastValue: true})
 		add(rankObjective, Column{field: bestField(name)})
 	} else if name != "" {
 		add(rankObjective, fields.metricColumn(name))
@@ -169,7 +172,7 @@ func ColumnsOfSortKeys(sort string) string {
 func WithPinnedColumns(columns []Column, fields Fields, names string) []Column {
 	kept, _ := ParseColumns(names, fields) // the query has checked them
 	for _, k := range kept {
-		i := slices.IndexFunc(columns, func(c Column) bool { return c.Name() == k.Name() })
+		i := slices.IndexFunc(columns, func(c Column) bool { return c.Name() == k.Name() || (c.isLastValue && c.heading() == k.Name()) })
 		if i < 0 {
 			i = len(columns)
 			columns = append(columns, k)

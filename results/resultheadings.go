@@ -22,6 +22,9 @@ func ResultHeading(file *spec.Spec, metric string) string {
 	return metric
 }
 
+// LastValueHeading returns the heading of a metric's last values beside its results, where the bare name could mean either.
+func LastValueHeading(metric string) string { return metric + ".last" }
+
 // AggregateHeadings returns the names of aggregates for a reader, with mean(loss) in place of mean(best.loss) if the results are last values
 // or means. peaked is as in sweeps.TrialNames.PeakedMetrics.
 func AggregateHeadings(aggregates, peaked []string, files ...*spec.Spec) []string {

@@ -242,6 +242,9 @@ func WriteComparison(w io.Writer, c Comparison, asJSON bool, layout results.Layo
 	for i, d := range c.Differences {
 		rows[i] = make([]any, 1+len(d.Values))
 		rows[i][0] = d.Name
+		if i > 0 && c.Differences[i-1].Name == results.BestName(d.Name) {
+			rows[i][0] = results.LastValueHeading(d.Name)
+		}
 		for j, v := range d.Values {
 			if _, is := v.(float64); is && d.Kind == results.OfParam {
 				rows[i][1+j] = sweeps.ValueText(v, d.Values...)
