@@ -71,24 +71,14 @@ type jsonBest struct {
 	Count  int                           `json:"count"`
 	Goals  map[string]analysis.NullFloat `json:"goals,omitempty"`
 	Trial  int64                         `json:"best_trial"`
-	// FreshResult is the unbiased result of a settled winner. Mean, CI and Count are from the seeds that selected it.
+	// Score is the result to quote. Mean, CI and Count are from the trials by which the configuration is ranked.
+	Score       analysis.Score        `json:"score"`
 	FreshResult *analysis.FreshResult `json:"fresh,omitempty"`
 
 	params        sweeps.Params
 	configuration *analysis.Configuration
 	label         string   // of the part
 	omittedNames  []string // the parameters that a baseline leaves to the command
-}
-
-// formatResult returns the result that the summary states, and a remark on the trials behind it.
-func (b *jsonBest) formatResult() (result, basis string) {
-	if f := b.FreshResult; f != nil {
-		return analysis.MeanText(float64(f.Mean), float64(f.CI)), " (" + f.DescribeSample() + ")"
-	}
-	if b.Count > 1 {
-		basis = fmt.Sprintf(" (mean of %d trials)", b.Count)
-	}
-	return analysis.MeanText(float64(b.Mean), float64(b.CI)), basis
 }
 
 func (a *commands) printBest(ctx context.Context, sweep string, opt bestOptions) error {
@@ -125,7 +115,7 @@ func (a *commands) printBest(ctx context.Context, sweep string, opt bestOptions)
 	program := sweepfile.ProgramOf(ctx, cl, st, file)
 	for i, best := range list {
 		best.params = program.CoerceParams(best.params)
-		if s := best.configuration; s.Count < len(s.Trials) && s.MissingTrialsText() != "" {
+		if s := best.configuration; best.FreshResult == nil && s.Count < len(s.Trials) && s.MissingTrialsText() != "" {
 			a.Warn("the mean of trial %d's configuration has only %s trials (%s), so it may be too good\nhint: `swath status %s` has the details",
 				best.Trial, s.TrialCountText(), s.MissingTrialsText(), shell.Quote(st.Name))
 		}
@@ -169,15 +159,11 @@ func bestConfigurations(st *sweeps.SweepStatus, file *spec.Spec, ranking analysi
 			configurations = w.Front
 		}
 		for _, s := range configurations {
-			best := jsonBest{
+			list = append(list, jsonBest{
 				Sweep: st.Name, For: w.PartName, params: s.Params, Metric: goals[0].Name,
 				Mean: s.Mean, CI: s.CI, Count: s.Count, Goals: s.Goals, Trial: *s.BestTrial,
-				configuration: s, label: w.Label,
-			}
-			if s == w.Configuration {
-				best.FreshResult = w.FreshResult
-			}
-			list = append(list, best)
+				Score: s.Score(), FreshResult: s.Score().FreshResult(), configuration: s, label: w.Label,
+			})
 		}
 	}
 	switch {
@@ -212,14 +198,16 @@ func (a *commands) printConfiguration(best jsonBest, format string, needsSeparat
 	if format == "parameters" && len(best.params) == 0 && best.omittedNames != nil { // a sweep file needs a parameter
 		text = fmt.Appendf(nil, "parameters:\n  %s: {value: 0, when: \"false\"}  # passes nothing\n", spec.YAMLString(best.omittedNames[0]))
 	}
-	result, basis := best.formatResult()
-	values := []string{best.Metric + " " + result}
+	values := []string{best.Metric + " " + best.Score.String()}
 	for _, name := range slices.Sorted(maps.Keys(best.Goals)) {
 		if name != best.Metric {
 			values = append(values, name+" "+results.FormatNumber(float64(best.Goals[name])))
 		}
 	}
-	comment := fmt.Sprintf("%s/%d: %s%s", best.Sweep, best.Trial, strings.Join(values, ", "), basis)
+	comment := fmt.Sprintf("%s/%d: %s", best.Sweep, best.Trial, strings.Join(values, ", "))
+	if best.Score.Count > 1 || best.FreshResult != nil {
+		comment += " (" + best.Score.DescribeSample() + ")"
+	}
 	if best.For != "" {
 		comment += ", for " + best.label
 	}

@@ -201,7 +201,7 @@ func (a *commands) formatWinnerValue(ctx context.Context, cl *home.Client, liste
 	case !winner.Feasible:
 		return "infeasible"
 	}
-	return file.Objective.Name + " " + results.FormatSignificant(winner.Value(), 4)
+	return file.Objective.Name + " " + results.FormatSignificant(float64(winner.Score.Value), 4)
 }
 
 // markIfInterrupted marks a running sweep as interrupted if no process works on it.

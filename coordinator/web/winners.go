@@ -22,7 +22,8 @@ type winner struct {
 	Count    int                `json:"count"` // 0 if no trial has finished; Mean is then the value that Trial has reached
 	Feasible bool               `json:"feasible"`
 	YAML     string             `json:"yaml"`
-	// FreshResult is the unbiased result of a settled winner, which pages show instead of Mean.
+	// Score is the result that pages show. Mean and Count are from the trials by which the winner is ranked.
+	Score       analysis.Score        `json:"score"`
 	FreshResult *analysis.FreshResult `json:"fresh,omitempty"`
 }
 
@@ -64,7 +65,7 @@ func (d *dataset) winners(where string) ([]winner, error) {
 	list := []winner{}
 	overall := ranking.Winner()
 	for _, w := range ranking.Winners() {
-		out := winner{For: w.PartName, Trial: w.Trial.Index, Mean: analysis.NullFloat(w.Trial.Best[d.file.Objectives()[0].Name]), Feasible: w.Feasible, FreshResult: w.FreshResult}
+		out := winner{For: w.PartName, Trial: w.Trial.Index, Mean: w.Score.Value, Feasible: w.Feasible, Score: w.Score, FreshResult: w.Score.FreshResult()}
 		params := w.Trial.Params
 		if w.Configuration != nil {
 			out.Mean = w.Configuration.Mean

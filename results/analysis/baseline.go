@@ -126,6 +126,8 @@ func (c *Conclusion) gainSentence() string {
 	subject := "The winner"
 	if b.usesAddedSeeds {
 		subject = "On the added seeds, the winner"
+	} else if c.Configurations[0].fresh != nil { // its score is from other seeds, which the baseline has not run
+		subject = "On the seeds that selected it, the winner"
 	}
 	scores := fmt.Sprintf("%s has %s %s and the baseline (trial %d) has %s", subject, c.namer.displayName(c.Metric),
 		results.FormatNumber(factor*float64(b.winnerScore)), b.Trials[0], results.FormatNumber(factor*float64(b.baselineScore)))

@@ -22,6 +22,8 @@ type Conclusion struct {
 	Goal     sweeps.Goal `json:"goal,omitempty"`
 	// Rule names the value of a trial's curve that counts: "best value", "last value", "mean of all values" or "mean of the last 5 values".
 	Rule string `json:"rule,omitempty"`
+	// Score is that of the best feasible configuration. With parts, each has its own.
+	Score *Score `json:"score,omitempty"`
 	// Configurations has all configurations, the best first. Those that violate a metric constraint follow the others, and those without a
 	// result come last. With separate parameters, it has the configurations of each part in turn.
 	Configurations []*Configuration `json:"settings"`

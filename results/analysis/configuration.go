@@ -29,7 +29,7 @@ type Configuration struct {
 	TransientFailures int `json:"missing,omitempty"`
 	// Redundant counts the trials that another one with identical parameters stands for. They are in no other count.
 	Redundant int `json:"redundant,omitempty"`
-	// Mean is the mean over seeds, and CI half of its 95% confidence interval. The leader's interval allows for its selection.
+	// Mean is the mean by which it is ranked, and CI half of its 95% confidence interval. The leader's interval allows for its selection.
 	// There is no interval if some seeds diverged or were stopped early, because the mean of the others is biased.
 	Mean NullFloat `json:"mean"`
 	CI   NullFloat `json:"ci"`
@@ -56,6 +56,7 @@ type Configuration struct {
 	members         []*Configuration     // the configurations of a group, unless they are a random sample
 	rankedTrials    []rankedTrial        // the trials with a result, the best first
 	failure         string               // the error of a failed trial
+	fresh           *Score               // nil unless settling has measured it as the winner
 	violation       float64
 	feasibility     sweeps.Feasibility
 	addedSeedCount  int // of the trials in the mean, those with an added seed

@@ -7,15 +7,6 @@ import (
 	"swath/sweeps/spec"
 )
 
-// FreshResult is the unbiased result of a settled winner, from seeds that took no part in its selection.
-type FreshResult struct {
-	Mean NullFloat `json:"mean"`
-	// CI is half of the 95% confidence interval. It is unknown if a fresh seed diverged, because the mean of the others is biased.
-	CI        NullFloat `json:"ci"`
-	Seeds     int       `json:"seeds"`          // in the mean
-	LostSeeds int       `json:"lost,omitempty"` // fresh seeds that diverged or failed
-}
-
 // freshSeedRuns returns the fresh seeds of the winner once settling has ended, if at least one has a result.
 func (p *partRanking) freshSeedRuns() []*seedRun {
 	if !p.isRankedByRace() || p.overtaken || len(p.race.nextRound) > 0 {
@@ -28,8 +19,8 @@ func (p *partRanking) freshSeedRuns() []*seedRun {
 	return runs
 }
 
-// freshResult measures the winner by its fresh seeds; nil if it has none.
-func (p *partRanking) freshResult() *FreshResult {
+// freshScore measures the winner by its fresh seeds; nil if it has none.
+func (p *partRanking) freshScore() *Score {
 	runs := p.freshSeedRuns()
 	if runs == nil {
 		return nil
@@ -47,7 +38,10 @@ func (p *partRanking) freshResult() *FreshResult {
 		fresh.variance = max(freshVariance, pooled) / float64(fresh.N)
 		fresh.freedom += raceSeeds.freedom
 	}
-	out := &FreshResult{Mean: NullFloat(fresh.Value), CI: NullFloat(fresh.HalfWidth(1)), Seeds: fresh.N, LostSeeds: count(runs, (*seedRun).endedWithoutResult)}
+	out := &Score{
+		Value: NullFloat(fresh.Value), CI: NullFloat(fresh.HalfWidth(1)), Count: fresh.N, Basis: BasisFreshSeeds,
+		Lost: count(runs, (*seedRun).endedWithoutResult), freedom: fresh.freedom,
+	}
 	if slices.ContainsFunc(runs, func(s *seedRun) bool { return s.diverged }) {
 		out.CI = NullFloat(math.NaN())
 	}

@@ -35,6 +35,10 @@ func (c *Conclusion) WithLabels(labels spec.Labels) *Conclusion {
 			if copies[s] == nil {
 				scaled := *s
 				rescale(c.Metric, &scaled.Mean, &scaled.CI, &scaled.Gap, &scaled.GapCI)
+				if s.fresh != nil {
+					scaled.fresh = new(*s.fresh)
+					rescale(c.Metric, &scaled.fresh.Value, &scaled.fresh.CI)
+				}
 				scaled.Goals = map[string]NullFloat{}
 				for name, v := range s.Goals {
 					rescale(name, &v)

@@ -14,7 +14,7 @@ import (
 // rankingFiles decide the winners, the added seeds, and which models are deleted.
 var rankingFiles = []string{
 	"configuration.go", "duplicatetrials.go", "estimate.go", "feasibility.go", "freshseeds.go", "noise.go", "otherseeds.go", "partranking.go", "population.go",
-	"raceranking.go", "ranking.go", "retention.go", "roles.go", "seedcheck.go", "seedranking.go", "seeds.go", "settle.go", "settlecost.go", "winner.go",
+	"raceranking.go", "ranking.go", "retention.go", "roles.go", "score.go", "seedcheck.go", "seedranking.go", "seeds.go", "settle.go", "settlecost.go", "winner.go",
 }
 
 func TestRankingDoesNotDependOnText(t *testing.T) {

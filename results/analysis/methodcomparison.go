@@ -22,8 +22,7 @@ import (
 
 // tunedResult is the result of a part's winner, in the units of the trials.
 type tunedResult struct {
-	configuration   *Configuration // nil without a result
-	mean, halfWidth float64
+	configuration *Configuration // nil without a result
 	// freshSeeds has the fresh seeds, and the noise of all settled winners of the problem; nil unless settling has measured the winner.
 	freshSeeds *Configuration
 	// difference is the mean minus that of the best value, and differenceHalfWidth half of its interval. They are NaN if there is none.
@@ -66,13 +65,12 @@ func (c *Conclusion) setTunedResults(parts []*Conclusion) {
 	numbers := map[string]int{}
 	for _, part := range parts {
 		t := &part.tunedResult
-		*t = tunedResult{mean: math.NaN(), halfWidth: math.NaN(), difference: math.NaN(), differenceHalfWidth: math.NaN()}
+		*t = tunedResult{difference: math.NaN(), differenceHalfWidth: math.NaN()}
 		t.configurations = count(part.TriedConfigurations(), func(tried TriedConfiguration) bool { return tried.feasible })
 		if len(part.Configurations) == 0 || part.Configurations[0].Count == 0 || c.isPrunedPart(part) {
 			continue
 		}
 		t.configuration = part.Configurations[0]
-		t.mean, t.halfWidth = float64(t.configuration.Mean), float64(t.configuration.CI)
 		if t.configuration.InfeasibleTrials > 0 {
 			t.verdict = PartInfeasible
 		}
@@ -80,10 +78,7 @@ func (c *Conclusion) setTunedResults(parts []*Conclusion) {
 		if runs == nil {
 			continue
 		}
-		measured := part.ranking.freshResult()
 		t.freshSeeds = part.configurationOfSeeds(runs, numbers)
-		t.mean = float64(measured.Mean)
-		t.halfWidth = float64(measured.CI)
 		phases := append(part.ranking.race.decidingPhases(), spec.Fresh)
 		winnerRuns := part.ranking.race.standings[0].seedsIn(phases...)
 		all = append(all, part.configurationOfSeeds(winnerRuns, numbers))
@@ -254,8 +249,8 @@ func (c *Conclusion) findCaveats(parts []*Conclusion) (found []Caveat) {
 	if c.ComparedParams() != nil && c.isWinnerStoppedEarly() {
 		add(CaveatMissing, "winner stopped early")
 	}
-	if fresh := c.ranking.freshResult(); fresh != nil && fresh.Seeds < freshSeeds {
-		add(CaveatMissing, "only %s", plural.Count(fresh.Seeds, "fresh seed"))
+	if fresh := c.ranking.freshScore(); fresh != nil && fresh.Count < freshSeeds {
+		add(CaveatMissing, "only %s", fresh.countText())
 	}
 	return found
 }

@@ -192,12 +192,12 @@ func TestFreshSeedsThatAgreeByChanceKeepTheKnownNoise(t *testing.T) {
 		return loss + 0.1*(seed-1)
 	})
 	c := Conclude(s.file, s.rows)
-	row, settled, fresh := c.Table.Rows[0], c.Parts[0].Settle, Rank(s.file, s.rows).Winner().FreshResult
+	row, settled, fresh := c.Table.Rows[0], c.Parts[0].Settle, Rank(s.file, s.rows).Winner().Score
 	// The squares of both groups of seeds sum to 0.02, with 4 degrees of freedom.
 	if want := 2.7764 * math.Sqrt(0.02/4/3); math.Abs(float64(row.Mean)-1.05) > 1e-9 || !(math.Abs(float64(row.CI)-want) < 1e-4) {
 		t.Errorf("the tuned result is %v ± %v, want 1.05 ± %v", row.Mean, row.CI, want)
 	}
-	if settled.Value != row.Mean || settled.CI != row.CI || fresh.Mean != row.Mean || fresh.CI != row.CI {
+	if settled.Value != row.Mean || settled.CI != row.CI || fresh.Value != row.Mean || fresh.CI != row.CI {
 		t.Errorf("the table has %+v, the summary %+v, and the winner %+v", row, settled, fresh)
 	}
 }

@@ -299,7 +299,7 @@ func WinnersTable(metric string, goal sweeps.Goal, names []string, summaries []*
 				row.Params = s.Params
 				row.BestTrial = s.BestTrial
 				row.tunedParams = c.VaryingParams
-				row.Fresh = c.ranking.freshSeedRuns() != nil
+				row.setScore(s.Score())
 				row.Configurations = count(c.TriedConfigurations(), func(tried TriedConfiguration) bool { return tried.feasible })
 			}
 			t.Rows = append(t.Rows, row)
@@ -308,21 +308,24 @@ func WinnersTable(metric string, goal sweeps.Goal, names []string, summaries []*
 	t.metric = first.namer.displayName(metric)
 	t.unit = first.namer.labels[metric].Unit
 	t.isOtherMetric = true
-	t.Caption = otherMetricsCaption(winners, first.namer.displayName(metric))
+	t.Caption = otherMetricsCaption(winners, t.metric)
+	if !slices.ContainsFunc(winners, func(w *Conclusion) bool { return w.Metric != metric }) {
+		t.Caption = first.meansCaption(&t)
+	}
 	var measured []measuredRow
 	for i, w := range winners {
 		r := &t.Rows[i]
-		e := w.winnerMeanOf(metric)
+		e, score := w.winnerMeanOf(metric), r.Score
 		unknown := NullFloat(math.NaN())
-		r.Mean = unknown
-		r.CI = unknown
-		r.Difference = unknown
-		r.DifferenceCI = unknown
-		r.Notes = nil
+		r.Mean, r.CI, r.Difference, r.DifferenceCI = unknown, unknown, unknown, unknown
+		r.Score, r.Notes = nil, nil
+		hasScore := w.Metric == metric && score != nil
 		switch of := len(w.winnerMetrics.trials); {
 		case r.Verdict == PartInfeasible:
 			r.Notes = []string{"violates a constraint"}
 			continue
+		case hasScore:
+			e = score.estimate()
 		case e.N == 0:
 			r.Verdict = ""
 			r.Notes = []string{"no value"}
@@ -335,6 +338,9 @@ func WinnersTable(metric string, goal sweeps.Goal, names []string, summaries []*
 		}
 		r.Mean = NullFloat(e.Value)
 		r.CI = NullFloat(e.HalfWidth(1))
+		if hasScore {
+			r.setScore(*score)
+		}
 		r.Verdict = ""
 		measured = append(measured, measuredRow{r, e})
 	}

@@ -45,7 +45,8 @@ type PartRow struct {
 	Problem  string        `json:"problem"`  // the values of the separate parameters: "mnist"
 	Values   sweeps.Params `json:"values"`   // of both kinds, by dotted name
 	Selector *string       `json:"selector"` // the text after SWEEP/best that names this winner; null if none does
-	// Mean is that of the fresh seeds if Fresh is set, and otherwise the optimistic mean by which the configuration was selected.
+	// Score is nil without a result, and in a table of another metric than the objective. Otherwise Mean, CI and Fresh repeat it.
+	Score *Score    `json:"score,omitempty"`
 	Mean  NullFloat `json:"mean"`
 	CI    NullFloat `json:"ci"`
 	Fresh bool      `json:"fresh"`
@@ -63,6 +64,10 @@ type PartRow struct {
 	OtherMetrics   []OtherMetric `json:"others,omitempty"` // as in the part
 
 	tunedParams []string // the parameters in Configuration
+}
+
+func (r *PartRow) setScore(s Score) {
+	r.Score, r.Mean, r.CI, r.Fresh = &s, s.Value, s.CI, s.Basis == BasisFreshSeeds
 }
 
 // caveatTexts returns the texts of the row's caveats of a kind.
@@ -92,11 +97,12 @@ func (c *Conclusion) buildPartsTable() *PartsTable {
 		found := part.tunedResult
 		row := PartRow{
 			PartName: part.PartName, Label: part.Label, Method: methods[i], Problem: problems[i], Values: w.Separate, Selector: new(w.Selector()),
-			Mean: NullFloat(factor * found.mean), CI: NullFloat(factor * found.halfWidth), Fresh: found.freshSeeds != nil,
+			Mean: NullFloat(math.NaN()), CI: NullFloat(math.NaN()),
 			Difference: NullFloat(factor * found.difference), DifferenceCI: NullFloat(factor * found.differenceHalfWidth), Verdict: found.verdict,
 			Configurations: found.configurations, Caveats: found.caveats, Notes: part.rowNotes(), OtherMetrics: part.OtherMetrics,
 		}
 		if s := found.configuration; s != nil {
+			row.setScore(part.Configurations[0].Score()) // unlike s, it is in the unit of the label
 			row.tunedParams = c.tunedParamsOf(part, s)
 			row.Configuration = part.labelWithParams(s, row.tunedParams)
 			row.Params = s.Params
@@ -221,9 +227,9 @@ func (c *Conclusion) tableSentences() (sentences []string) {
 		sentences = append(sentences, fmt.Sprintf("After tuning, %s and %s have the same %s.", best.Label, t.Rows[1].Label, t.metric))
 	case len(t.SeparateParams) == 0 && len(c.leadingMethods(t.Rows)) > 1:
 		sentences = append(sentences, fmt.Sprintf("After tuning, there is no clear winner. The best configuration found has %s, with %s %s.",
-			best.Label, t.metric, MeanText(float64(best.Mean), float64(best.CI))))
+			best.Label, t.metric, best.Score))
 	case len(t.SeparateParams) == 0:
-		sentences = append(sentences, fmt.Sprintf("After tuning, the best configuration found has %s, with %s %s.", best.Label, t.metric, MeanText(float64(best.Mean), float64(best.CI))))
+		sentences = append(sentences, fmt.Sprintf("After tuning, the best configuration found has %s, with %s %s.", best.Label, t.metric, best.Score))
 	case list == "" || len(list) > maxSentenceLength:
 		sentences = append(sentences, fmt.Sprintf("Each value of %s has its own best configuration.", separate))
 	case len(t.ComparedParams) > 0:

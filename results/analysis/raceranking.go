@@ -79,6 +79,7 @@ func (p *partRanking) adoptRace() {
 		s.IsContender = false
 		s.isLeader = false
 	}
+	p.feasible[0].fresh = p.freshScore()
 	p.configurations = slices.Concat(p.feasible, rest)
 	for _, s := range p.configurations { // those outside the race are not compared
 		s.IsDistantContender = s.IsDistantContender && s.IsContender

@@ -177,7 +177,7 @@ func TestTrainingASettledWinnerLonger(t *testing.T) {
 		}
 		s.extend(last-1, "epochs=20") // it inherits a fresh seed
 		c := Conclude(s.file, s.rows)
-		if w := c.Ranking().Winner(); w.Trial.Index != last || w.FreshResult != nil || c.Ranking().DecideModelRetention([]int64{last - 1, last})[last] != Leads {
+		if w := c.Ranking().Winner(); w.Trial.Index != last || w.Score.Basis != BasisTrials || c.Ranking().DecideModelRetention([]int64{last - 1, last})[last] != Leads {
 			t.Errorf("%s: trial %d wins, and not the longer one: %s", method, w.Trial.Index, c.Answer)
 		}
 		if next := NextSettleRound(s.file, s.rows); next != nil {

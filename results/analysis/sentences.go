@@ -16,6 +16,9 @@ import (
 
 // composeText writes the summary as text.
 func (c *Conclusion) composeText() {
+	if c.Goal != "" && len(c.feasible) > 0 {
+		c.Score = new(c.feasible[0].Score())
+	}
 	c.Settle = c.settlement()
 	sentences := c.mainSentences()
 	c.leadSentence = sentences[0]
@@ -82,14 +85,13 @@ func (c *Conclusion) mainSentences() (sentences []string) {
 	add := func(format string, args ...any) { sentences = append(sentences, fmt.Sprintf(format, args...)) }
 	best := c.Configurations[0]
 	metric := c.namer.displayName(c.Metric)
-	result, basis := c.describeResult(best)
-	reached := fmt.Sprintf("%s %s (%s)", metric, result, basis)
+	reached := fmt.Sprintf("%s %s (%s)", metric, best.Score(), best.describeSample())
 	extreme := "lowest"
 	if c.Goal == sweeps.Maximize {
 		extreme = "highest"
 	}
 	leading := "the " + extreme + " " + reached
-	if c.ranking.freshSeedRuns() != nil || c.firstWithBetterMean() != nil { // another configuration may have a better mean
+	if best.fresh != nil || c.firstWithBetterMean() != nil { // another configuration may have a better mean
 		leading = reached
 	}
 	switch {
@@ -277,8 +279,7 @@ func (c *Conclusion) DescribeStanding(index int64) string {
 		return ""
 	}
 	s, best := c.Configurations[at], c.Configurations[0]
-	result, basis := c.describeResult(s)
-	text := fmt.Sprintf("%s reaches %s %s (%s)", c.configurationLabel(s), c.Metric, result, basis)
+	text := fmt.Sprintf("%s reaches %s %s (%s)", c.configurationLabel(s), c.Metric, s.Score(), s.describeSample())
 	switch {
 	case s == best:
 		return text + ", the best of all configurations"
@@ -299,16 +300,24 @@ func (c *Conclusion) DescribeStanding(index int64) string {
 	}
 }
 
-// formatMean formats the mean, with its interval if that is known.
-func (s *Configuration) formatMean() string {
-	if s.CI > 0 {
-		return FormatMeans([]*Configuration{s})[0]
+// String formats the value, with its interval if that is known.
+func (s Score) String() string { return MeanText(float64(s.Value), float64(s.CI)) }
+
+func (s Score) countText() string { return plural.Count(s.Count, string(s.Basis)) }
+
+// DescribeSample says what the score is the mean of.
+func (s Score) DescribeSample() string {
+	if s.Lost > 0 {
+		return fmt.Sprintf("mean of %s; %d more diverged or failed", s.countText(), s.Lost)
 	}
-	return results.FormatNumber(float64(s.Mean))
+	return "mean of " + s.countText()
 }
 
-// describeSample describes the trials in the mean.
+// describeSample describes the trials behind the score, and those that it lacks.
 func (s *Configuration) describeSample() string {
+	if s.fresh != nil {
+		return s.fresh.DescribeSample()
+	}
 	text := "mean of " + s.TrialCountText() + " trials"
 	if s.distinctTrialCount() == 1 {
 		text = "one trial"
@@ -322,8 +331,11 @@ func (s *Configuration) describeSample() string {
 	return text
 }
 
-// TrialCountText returns how many of the configuration's trials are in the mean: "3", or "2 of 4".
+// TrialCountText returns how many of the configuration's trials are behind its score: "3", "2 of 4" or "3 fresh seeds".
 func (s *Configuration) TrialCountText() string {
+	if s.fresh != nil {
+		return s.fresh.countText()
+	}
 	if s.Count < s.distinctTrialCount() {
 		return fmt.Sprintf("%d of %d", s.Count, s.distinctTrialCount())
 	}
@@ -396,11 +408,12 @@ func MeanText(v, half float64) string {
 	return results.FormatMeans([]float64{v}, []float64{half})[0]
 }
 
-// FormatMeans formats the means of a column of configurations alike, with their intervals.
+// FormatMeans formats the scores of a column of configurations alike, with their intervals.
 func FormatMeans(list []*Configuration) []string {
 	means, uncertainties := make([]float64, len(list)), make([]float64, len(list))
 	for i, s := range list {
-		means[i], uncertainties[i] = float64(s.Mean), float64(s.CI)
+		score := s.Score()
+		means[i], uncertainties[i] = float64(score.Value), float64(score.CI)
 	}
 	return results.FormatMeans(means, uncertainties)
 }
@@ -413,7 +426,7 @@ func (c *Conclusion) populationSentences(extreme string) []string {
 		among = " among the trials that meet the constraint " + c.constraints
 	}
 	return []string{
-		fmt.Sprintf("The best member is trial %d, with the %s %s %s%s.", *best.BestTrial, extreme, c.namer.displayName(c.Metric), best.formatMean(), among),
+		fmt.Sprintf("The best member is trial %d, with the %s %s %s%s.", *best.BestTrial, extreme, c.namer.displayName(c.Metric), best.Score(), among),
 		fmt.Sprintf("Its last round used %s, but population based training changes hyperparameters between rounds, "+
 			"so training with these values alone may give another result.", best.Label),
 	}

@@ -234,11 +234,11 @@ func TestSettleErrorRate(t *testing.T) {
 				s := sweep.run(result)
 				r := newRace(s.file, s.rows, rolesOf(s.file, s.rows))
 				truth := sc.truth[r.standings[0].firstTrial.Params["x"].(int64)]
-				fresh := (&partRanking{race: r}).freshResult()
+				fresh := (&partRanking{race: r}).freshScore()
 				trials += float64(len(s.rows))
 				settled += oneIf(len(r.contenders) == 0)
 				wrong += oneIf(len(r.contenders) == 0 && truth > 1)
-				covered += oneIf(math.Abs(float64(fresh.Mean)-truth) <= float64(fresh.CI))
+				covered += oneIf(math.Abs(float64(fresh.Value)-truth) <= float64(fresh.CI))
 				wrongWithout += oneIf(sc.truth[Conclude(s.file, s.rows[:3*len(sc.truth)]).Configurations[0].Params["x"].(int64)] > 1)
 			}
 			share := func(count float64) float64 { return count / float64(n) }

@@ -105,47 +105,26 @@ func (c *Conclusion) addFreshResult(out *Settlement) {
 	if len(c.ranking.race.nextRound) > 0 || count(fresh, func(s *seedRun) bool { return s.pending }) > 0 {
 		return
 	}
-	found := c.ranking.freshResult()
+	found := c.ranking.configurations[0].fresh
 	if found == nil {
 		out.Text += " The fresh seeds ended without a result."
 		return
 	}
-	_, factor := c.namer.labels.Of(c.Metric)
-	out.Value, out.CI = found.Mean, found.CI
-	out.Text += fmt.Sprintf(" The unbiased %s, from %s, is %s", c.namer.displayName(c.Metric), plural.Count(found.Seeds, "fresh seed"),
-		MeanText(factor*float64(found.Mean), factor*float64(found.CI)))
-	if found.LostSeeds > 0 {
-		out.Text += fmt.Sprintf("; it may be too good, because %d more diverged or failed", found.LostSeeds)
+	out.Value, out.CI = found.Value, found.CI // in the units of the trials
+	out.Text += fmt.Sprintf(" The unbiased %s, from %s, is %s", c.namer.displayName(c.Metric), found.countText(), c.Score)
+	if found.Lost > 0 {
+		out.Text += fmt.Sprintf("; it may be too good, because %d more diverged or failed", found.Lost)
 	}
 	out.Text += "."
 }
 
-// describeResult returns the result of a configuration as all text states it, and the trials behind it. A settled winner has that of its fresh seeds.
-func (c *Conclusion) describeResult(s *Configuration) (result, basis string) {
-	fresh := c.ranking.freshResult()
-	if fresh == nil || s != c.Configurations[0] {
-		return s.formatMean(), s.describeSample()
-	}
-	_, factor := c.namer.labels.Of(c.Metric)
-	return MeanText(factor*float64(fresh.Mean), factor*float64(fresh.CI)), fresh.DescribeSample()
-}
-
-// DescribeSample describes the seeds in the mean.
-func (f *FreshResult) DescribeSample() string {
-	basis := "mean of " + plural.Count(f.Seeds, "fresh seed")
-	if f.LostSeeds > 0 {
-		basis += fmt.Sprintf("; %d more diverged or failed", f.LostSeeds)
-	}
-	return basis
-}
-
-// rankedSeedsSentence says which seeds are in the means of a settled ranking. It is empty if all are.
+// rankedSeedsSentence says which seeds decide the order of a settled ranking. It is empty if all do.
 func (c *Conclusion) rankedSeedsSentence() string {
 	switch {
 	case c.ranking.isRankedByRace() && c.file.SettlesOnlyFinalists():
 		return "Finalists are ranked by settling's seeds only; the best trial may have any seed."
 	case c.ranking.freshSeedRuns() != nil:
-		return "The ranking omits the winner's fresh seeds; the best trial may have any seed."
+		return "Fresh seeds do not affect the ranking; the best trial may have any seed."
 	}
 	return ""
 }

@@ -153,8 +153,8 @@ func (c *Conclusion) bestTrialLines(objective string, summary results.Summary, n
 		lines = append(lines, Line{"parameters", parameters})
 	}
 	if summary.Best != nil && len(c.feasible) > 0 && c.feasible[0].Count > 1 && !isPart { // the table has the mean of a part
-		result, basis := c.describeResult(c.feasible[0])
-		lines = append(lines, Line{"over " + c.averagedOverLabel(), fmt.Sprintf("%s %s, %s", objective, result, basis)})
+		text := fmt.Sprintf("%s %s, %s", objective, c.feasible[0].Score(), c.feasible[0].describeSample())
+		lines = append(lines, Line{"over " + c.averagedOverLabel(), text})
 	}
 	return lines, shownScores
 }

@@ -21,22 +21,13 @@ type Winner struct {
 	Front         []*Configuration // the Pareto front, if the sweep has several objectives
 	// Feasible is false if no configuration satisfies the metric constraints. This one is then the closest.
 	Feasible bool
-	// FreshResult is nil until settling has measured the winner. The mean of Configuration is from the seeds that selected it.
-	FreshResult *FreshResult
+	Score    Score // that of Configuration; without one, the value that Trial has reached, with a count of 0
 
 	partParams sweeps.Params // of the first trial of the part
 	problemKey string        // identifies the values of the separate parameters, without the compared ones
 	// sortKey orders the winners of a sweep, the best first. It is {0, violation, 1 for survivor bias, cost} for a configuration, and
 	// {1, violation, cost} for an unfinished trial.
 	sortKey []float64
-}
-
-// Value returns the result that all views state for the winner, which must have a Configuration.
-func (w Winner) Value() float64 {
-	if w.FreshResult != nil {
-		return float64(w.FreshResult.Mean)
-	}
-	return float64(w.Configuration.Mean)
 }
 
 // winners returns the winner of each part that has one, without the name of the part.
@@ -72,11 +63,11 @@ func (p *partRanking) winner() (w Winner) {
 		w.Configuration = s
 		w.Trial = rowAt(p.rows, *s.BestTrial)
 		w.Feasible = s.InfeasibleTrials == 0
-		w.FreshResult = p.freshResult()
+		w.Score = s.Score()
 		mean := float64(s.Mean)
 		biased := 0.0
 		if p.roles.comparedParamNames() != nil {
-			mean = p.winnerMean()
+			mean = float64(w.Score.Value)
 			if s.hasSurvivorBias {
 				biased = 1
 			}
@@ -98,19 +89,12 @@ func (p *partRanking) winner() (w Winner) {
 		}
 		if w.Trial == nil || isBetter(r, w.Trial) {
 			w.Trial = r
+			w.Score = Score{Value: NullFloat(v), CI: NullFloat(math.NaN()), Basis: BasisTrials}
 			w.Feasible = r.Violation == 0
 			w.sortKey = []float64{1, r.Violation, p.goal.Cost(v)}
 		}
 	}
 	return w
-}
-
-// winnerMean returns the result by which a part is compared. The part must have a configuration with a result.
-func (p *partRanking) winnerMean() float64 {
-	if runs := p.freshSeedRuns(); runs != nil {
-		return MeanOf(seedMeans(runs), "").Value
-	}
-	return float64(p.configurations[0].Mean)
 }
 
 // Summary counts trials by state, and names the winner among them. The rows may have more fields than those that were ranked.

@@ -56,6 +56,7 @@ func (c *contest) tunedMean(part contestPart, trials []contestTrial) float64 {
 }
 
 func (c *contest) checkCompared(printed string) {
+	c.checkScores(printed)
 	parts, status, comparable := c.expected()
 	if !comparable || len(parts) == 0 {
 		c.t.Skip("the means are adjusted, or no configuration is feasible")

@@ -24,7 +24,8 @@ var (
 )
 
 // TestEveryCommandNamesOneWinner generates sweeps with random combinations of the features that affect a ranking. Every command must name
-// the winner that bruteForce computes from the script's table of values, and hand over its model or say how to train it again.
+// the winner that bruteForce computes from the script's table of values, give it the same score, and hand over its model or say how to
+// train it again.
 func TestEveryCommandNamesOneWinner(t *testing.T) {
 	t.Parallel()
 	for seed := *winnerFirst; seed < *winnerFirst+*winnerCount; seed++ {
@@ -243,6 +244,7 @@ type contestSetting struct {
 	BestTrial int64 `json:"best_trial"`
 	Mean      float64
 	Unchecked bool
+	Score     struct{ Value float64 }
 	Fresh     *struct{} // nil while settling is unfinished
 }
 
@@ -258,6 +260,7 @@ type contestStatus struct {
 // check compares all commands with the brute-force ranking. printed is the final report. mayLackModel says that the ranking has changed
 // after models were deleted.
 func (c *contest) check(printed string, mayLackModel bool) {
+	c.checkScores(printed)
 	parts, status, comparable := c.expected()
 	c.winners = parts
 	if !comparable {
@@ -337,6 +340,9 @@ func (c *contest) check(printed string, mayLackModel bool) {
 	stated := overall.means[0]
 	if slices.ContainsFunc(named, func(s contestSetting) bool { return s.BestTrial == one[0] && s.Fresh != nil }) {
 		stated = c.tunedMean(contestPart{overall.best.Params.dataset(), []contestant{overall}}, c.trials())
+	}
+	if !slices.ContainsFunc(named, func(s contestSetting) bool { return s.BestTrial == one[0] && near(s.Score.Value, stated) }) {
+		c.t.Errorf("swath best has %+v, want the score %v", named, stated)
 	}
 	c.checkListed(stated)
 }

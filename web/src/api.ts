@@ -200,17 +200,24 @@ export interface Configuration {
   undecided?: boolean // a contender that is far behind, and too noisy for that to be significant
   unchecked?: boolean // it stays behind the leaders that were checked with more seeds
   goals?: Record<string, number>
+  score?: Score | undefined // of a winner; the model copies it from the conclusion
+}
+
+// Score is the result that every page states for a winner.
+export interface Score {
+  value: number | null
+  ci: number | null // half the width of its 95 % confidence interval
+  count: number // 0 while no trial has finished
+  basis: 'trial' | 'fresh seed' // what it is the mean of
 }
 
 // Winner is the best configuration of a sweep, or of one value of its separate parameters.
 export interface Winner {
   for?: string
   best_trial: number
-  mean: number | null
-  count: number // of the trials in the mean; 0 while none has finished
+  score: Score
   feasible: boolean
   yaml: string
-  fresh?: { mean: number; ci: number | null; seeds: number } // the unbiased result of a settled winner
 }
 
 // StoredModel describes a trial's last stored checkpoint.
@@ -264,7 +271,7 @@ export interface Conclusion {
   adaptive?: boolean // a search chose the configurations from earlier results
   identical_seeds?: boolean
   // Once the sweep has added seeds to settle its best configuration.
-  settle?: { settled: boolean; unfinished: boolean; value: number | null; ci: number | null; text: string }
+  settle?: { settled: boolean; unfinished: boolean; text: string }
   // gain is the lead of the best configuration.
   baseline?: { trials: number[]; mean: number | null; gain: number | null; gain_ci: number | null }
   // Suggested if a winner has one seed. baseline says that it adds seeds to the baseline, too.
@@ -276,6 +283,7 @@ export interface Conclusion {
   label?: string // the same as text for users: "dataset=mnist"
   metric: string
   goal?: 'minimize' | 'maximize'
+  score?: Score // of the best feasible configuration
   settings: Configuration[] // the best first
   count: number
   tradeoffs?: Configuration[] // of several goals

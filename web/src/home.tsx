@@ -38,7 +38,7 @@ import {
 } from './components'
 import { useUrlParam } from './url'
 import { hasSeveralUsers } from './users'
-import { useFetchedJson, useWinners } from './winner'
+import { describeMean, useFetchedJson, useWinners } from './winner'
 
 export function HomePage() {
   const [home, setHome] = useState<Home | null>(null)
@@ -336,20 +336,15 @@ function SweepRow({
         {s.failed > 0 && <span class="bad"> {s.failed} failed</span>}
       </td>
       <td class="winner">
-        {!best || best.mean === null ? (
+        {!best || best.score.value === null ? (
           ''
         ) : !best.feasible ? (
           <span class="quiet">no configuration meets the constraints</span>
         ) : (
           <>
-            <b>{formatNumber((best.fresh?.mean ?? best.mean) * displayFactorOf(s.metric!, s.labels))}</b>{' '}
+            <b>{formatNumber(best.score.value * displayFactorOf(s.metric!, s.labels))}</b>{' '}
             <span class="quiet">
-              {labelOf(s.metric!, s.labels)},{' '}
-              {best.fresh
-                ? 'mean of fresh seeds'
-                : best.count > 1
-                  ? `mean of ${best.count} trials`
-                  : `trial ${best.best_trial}`}
+              {labelOf(s.metric!, s.labels)}, {describeMean(best.score) || `trial ${best.best_trial}`}
               {best.for && `, ${best.for}`}
             </span>
           </>

@@ -15,6 +15,10 @@ const maxParameters = 4 // of a row; its tooltip has all of them
 // Rows with many parameters take several lines.
 const maxEntriesForScreen = (parameters: number): number => (innerWidth < 600 || parameters >= maxParameters ? 8 : 13)
 
+// remarkOn explains why a row's number may not fit its place.
+const remarkOn = ({ configuration: c }: LeaderboardEntry) =>
+  c?.score?.basis === 'fresh seed' ? 'fresh seeds' : c?.unchecked ? 'fewer seeds' : c?.undecided && 'distant'
+
 export function Leaderboard({ model, importanceOrder }: { model: SweepModel; importanceOrder: string[] }) {
   useRerenderOnChange(model, ['data', 'filter', 'hover', 'select'])
   useRerenderOnTheme()
@@ -31,8 +35,10 @@ export function Leaderboard({ model, importanceOrder }: { model: SweepModel; imp
     .filter((s) => model.mask[model.rowOfTrial(s.best_trial!)] && !list.some((x) => x.configuration === s)).length
   const means = list.some((s) => s.count > 1)
   // The summary has applied the factor.
-  const meanOf = (entry: LeaderboardEntry) => entry.configuration?.mean ?? entry.mean * (best.factor ?? 1)
-  const ci = list[0]?.configuration?.ci
+  const meanOf = ({ configuration: c, mean }: LeaderboardEntry) =>
+    c?.score?.value ?? c?.mean ?? mean * (best.factor ?? 1)
+  const ciOf = (entry?: LeaderboardEntry) => (entry?.configuration?.score ?? entry?.configuration)?.ci
+  const ci = list[0]?.configuration?.ci || ciOf(list[0]) // the digits must tell the ranked means apart
   const places = ci ? Math.min(9, Math.max(0, 1 - Math.floor(Math.log10(ci)))) : null
   const formatResult = (entry: LeaderboardEntry, column: Column) => {
     const mean = multiObjective ? entry.configuration?.goals?.[column.label] : meanOf(entry)
@@ -97,9 +103,9 @@ export function Leaderboard({ model, importanceOrder }: { model: SweepModel; imp
               {s.count > 1 && ` +${s.count - 1}`}
             </Link>
             <small>
-              {(s.configuration?.unchecked || s.configuration?.undecided) && (
+              {remarkOn(s) && (
                 <span>
-                  <em>{s.configuration.unchecked ? 'fewer seeds' : 'distant'}</em>
+                  <em>{remarkOn(s)}</em>
                 </span>
               )}
               {describeTrial(s.row)}
@@ -110,7 +116,7 @@ export function Leaderboard({ model, importanceOrder }: { model: SweepModel; imp
               </span>
             ))}
             {places !== null && !multiObjective && (
-              <small class="interval">{s.configuration?.ci ? `± ${s.configuration.ci.toFixed(places)}` : ''}</small>
+              <small class="interval">{ciOf(s) ? `± ${ciOf(s)!.toFixed(places)}` : ''}</small>
             )}
             {Number.isFinite(baselineResult) && (
               <small class="number gain">

@@ -200,6 +200,7 @@ export class SweepModel {
   // applyConclusion takes the best configurations and the baseline from the sweep's summary.
   applyConclusion(conclusion: Conclusion | null): void {
     const parts = conclusion?.parts ?? (conclusion ? [conclusion] : [])
+    for (const part of parts) if (part.score) part.settings[0]!.score = part.score
     // The parts take turns, so that the winner of each comes before any runner-up.
     const interleave = (configurationsOf: (part: Conclusion) => Configuration[]) =>
       parts

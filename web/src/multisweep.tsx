@@ -23,6 +23,7 @@ import { Page, ErrorMessage, ProgressBar, SweepState, useRerenderOnChange } from
 import { TrialViews } from './sweep'
 import { ShowsUsers } from './users'
 import { ResultWarnings } from './warnings'
+import { describeMean } from './winner'
 
 const reloadInterval = 5000 // milliseconds between the requests for new points while a trial runs
 
@@ -149,7 +150,7 @@ function MultiSweepResults({
       unmounted = true
     }
   }, [model.dataVersion])
-  const bestMeanOf = (sweep: Sweep) => best.get(sweep.id)?.fresh?.mean ?? best.get(sweep.id)?.mean ?? NaN
+  const bestMeanOf = (sweep: Sweep) => best.get(sweep.id)?.score.value ?? NaN
   const sorted = [...sweeps].sort(
     (a, b) => (model.maximize ? bestMeanOf(b) - bestMeanOf(a) : bestMeanOf(a) - bestMeanOf(b)) || 0,
   )
@@ -192,7 +193,7 @@ function MultiSweepResults({
                         {winner && (
                           <>
                             <b>{model.format(model.result, bestMeanOf(s))}</b>
-                            {winner.count > 1 && <span class="quiet"> mean of {winner.count} trials</span>}
+                            <span class="quiet"> {describeMean(winner.score)}</span>
                           </>
                         )}
                       </td>

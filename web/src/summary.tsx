@@ -26,7 +26,7 @@ import {
   formatMeanWithMargin,
 } from './format'
 import { ImportanceChart } from './importance'
-import { labelOf, displayFactorOf } from './labels'
+import { labelOf } from './labels'
 import { Link } from './link'
 import { type SweepModel } from './model'
 import { OtherMetrics } from './othermetrics'
@@ -269,15 +269,8 @@ function BestConfiguration({
   winner: Winner | undefined
 }) {
   const best = configurations[0]!
-  const fresh = conclusion.settle?.value ?? null
-  const estimate =
-    fresh === null
-      ? best
-      : {
-          mean: fresh * displayFactorOf(conclusion.metric),
-          ci: conclusion.settle!.ci && conclusion.settle!.ci * displayFactorOf(conclusion.metric),
-        }
-  const [mean, margin] = formatMeanWithMargin(estimate.mean!, estimate.ci ?? NaN).split(' ± ')
+  const score = conclusion.score!
+  const [mean, margin] = formatMeanWithMargin(score.value!, score.ci ?? NaN).split(' ± ')
   const lost = [
     [best.diverged, 'diverged'],
     [best.failed, 'failed'],
@@ -307,15 +300,15 @@ function BestConfiguration({
       <h2>{titleWithPartLabel(conclusion)}</h2>
       <p class="headline">
         <b>
-          {estimate.ci === null
-            ? distinguishingFormatter(configurations.slice(0, 10).map((s) => s.mean!))(estimate.mean!)
+          {score.ci === null
+            ? distinguishingFormatter(configurations.slice(0, 10).map((s) => s.mean!))(score.value!)
             : mean}
         </b>
         {margin && ` ± ${margin}`} {labelOf(conclusion.metric)}
         {best.count === 1 ? (
           <Link to={trialPagePath(model.sweep, trial)}>trial {trial}</Link>
         ) : (
-          <span class="quiet"> {fresh === null ? formatCount(best.count, 'trial') : 'fresh seeds'}</span>
+          <span class="quiet"> {formatCount(score.count, score.basis)}</span>
         )}
       </p>
       <p class="chips">

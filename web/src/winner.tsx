@@ -2,8 +2,16 @@
 // who wins.
 
 import { useLayoutEffect, useState } from 'preact/hooks'
-import { type StoredModel, type Winner, RefusedError, getJsonWithRetries, queryString, sweepApiPath } from './api'
-import { formatBytes, formatNumber } from './format'
+import {
+  type Score,
+  type StoredModel,
+  type Winner,
+  RefusedError,
+  getJsonWithRetries,
+  queryString,
+  sweepApiPath,
+} from './api'
+import { formatBytes, formatCount, formatNumber } from './format'
 import { labelOf, displayFactorOf, checkpointStep } from './labels'
 import { TextWithCode } from './textwithcode'
 import { withUrlPrefix } from './urlprefix'
@@ -39,6 +47,10 @@ export function useWinners(sweep: string, reloadKey: unknown, where = ''): { win
   const { value = [], isCurrent } = useResponse<Winner[]>(path, reloadKey)
   return { winners: value, isCurrent }
 }
+
+// describeMean says what a score is the mean of. It is empty for the result of one trial.
+export const describeMean = ({ count, basis }: Score): string =>
+  count > 1 || basis !== 'trial' ? `mean of ${formatCount(count, basis)}` : ''
 
 // ConfigurationYaml shows the winner's parameters as `swath best` prints them.
 export function ConfigurationYaml({ winner }: { winner: Winner }) {
