@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"swath/coordinator"
+	pb "swath/proto/swath/v1"
 	"swath/proto/wire"
 	"swath/sweeps"
 	"swath/sweeps/command"
@@ -69,7 +70,7 @@ func (f *secretFilter) addSweepsOf(ctx context.Context, request any) {
 
 func (f *secretFilter) secrets() (all command.Secrets) {
 	for i, sw := range f.sweeps {
-		if current, err := f.c.SweepRecord(sw.ID); err == nil { // an edit may add secrets during a stream
+		if current, err := f.c.SweepRecord(sw.ID); err == nil { // an edit may have added secrets since the call began
 			f.sweeps[i] = current
 		}
 		all = append(all, f.c.SecretsOf(f.sweeps[i])...)
@@ -78,6 +79,9 @@ func (f *secretFilter) secrets() (all command.Secrets) {
 }
 
 func (f *secretFilter) hideInAnswer(answer any) any {
+	if r, has := answer.(interface{ GetSweep() *pb.Sweep }); has && r.GetSweep() != nil && len(f.sweeps) > 0 {
+		r.GetSweep().Written = nil // a digest would confirm a guessed secret, even one that swath does not recognize
+	}
 	if m, is := answer.(proto.Message); is {
 		return withoutSecrets(m, f.secrets())
 	}
@@ -125,8 +129,6 @@ func withoutSecrets[M proto.Message](m M, secrets command.Secrets) M {
 func hideInMessage(m protoreflect.Message, secrets command.Secrets) {
 	m.Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
 		switch {
-		case field.Name() == "written": // a digest would confirm a guessed secret
-			m.Clear(field)
 		case field.Message() != nil && field.Message().Name() == "SourceText": // the coordinator has hidden its secrets, and renewed its digests
 		case field.IsMap(): // of metrics or labels
 		case field.IsList():
