@@ -1,9 +1,7 @@
 package sweepfile
 
 import (
-	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -12,9 +10,22 @@ import (
 	"swath/sweeps/spec"
 )
 
+// fileWithSnapshot returns a grid with more keys, after listing the files of its project that it would send.
+func fileWithSnapshot(t *testing.T, dir, keys string) *File {
+	t.Helper()
+	f := &File{WorkDir: dir}
+	var err error
+	if f.Spec, f.Plan, err = spec.Read([]byte("method: grid\nmetric: {name: loss}\n"+keys), "s.yaml"); err != nil {
+		t.Fatal(err)
+	}
+	if f.uploadedTree, err = f.snapshotTree(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	return f
+}
+
 func TestCredentialsAreSentOnlyIfNamed(t *testing.T) {
 	const program, grid = "program: train.py\n", "parameters: {lr: {values: [1]}}\n"
-	credentials := []string{"api_keys.py", "id_rsa", "keys/kaggle.json", "prod.env"}
 	for _, c := range []struct{ name, keys, source, git, want string }{
 		{"unnamed", program + grid, "", "", ""},
 		{"opened", program + grid, `open("prod.env"); os.listdir("keys")`, "", ""},
@@ -28,15 +39,10 @@ func TestCredentialsAreSentOnlyIfNamed(t *testing.T) {
 		{"ignored", program + grid + "setup: . prod.env", "", "git init -q && echo prod.env >.gitignore", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			dir := writeProject(t, map[string]string{"train.py": c.source, "other.py": "import api_keys", "tokenizer.json": "{}"})
-			if err := os.Mkdir(filepath.Join(dir, "keys"), 0o700); err != nil {
-				t.Fatal(err)
-			}
-			for _, name := range credentials {
-				if err := os.WriteFile(filepath.Join(dir, name), []byte("KEY=1"), 0o600); err != nil {
-					t.Fatal(err)
-				}
-			}
+			dir := writeProject(t, map[string]string{
+				"train.py": c.source, "other.py": "import api_keys", "tokenizer.json": "{}",
+				"api_keys.py": "KEY=1", "id_rsa": "KEY=1", "keys/kaggle.json": "KEY=1", "prod.env": "KEY=1",
+			})
 			if c.git != "" {
 				git := exec.CommandContext(t.Context(), "sh", "-c", c.git)
 				git.Dir = dir
@@ -44,14 +50,7 @@ func TestCredentialsAreSentOnlyIfNamed(t *testing.T) {
 					t.Skip("the test needs sh and git:", err)
 				}
 			}
-			f := &File{WorkDir: dir}
-			var err error
-			if f.Spec, f.Plan, err = spec.Read([]byte("method: grid\nmetric: {name: loss}\n"+c.keys), "s.yaml"); err != nil {
-				t.Fatal(err)
-			}
-			if f.uploadedTree, err = f.snapshotTree(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			f := fileWithSnapshot(t, dir, c.keys)
 			want := append(strings.Fields(c.want), "other.py", "tokenizer.json", "train.py")
 			slices.Sort(want)
 			if !slices.Equal(f.uploadedTree.Files, want) {

@@ -1,12 +1,6 @@
 package sweepfile
 
-import (
-	"os"
-	"path/filepath"
-	"testing"
-
-	"swath/sweeps/spec"
-)
+import "testing"
 
 func TestUnsentInputs(t *testing.T) {
 	const script = "program: train.py\nparameters: {lr: {values: [1]}}\n"
@@ -39,25 +33,10 @@ func TestUnsentInputs(t *testing.T) {
 		{"listed images", "trainer: vit\ndata: pets\nparameters: {dataset: {values: ['folder:pets/cat']}}", "", "[]"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			dir := writeProject(t, map[string]string{"train.py": c.source})
-			for _, name := range []string{"a.npz", "b.npz", "x, y.npz", "m.pt", "checkpoints/last.pt", "shards/0.npz", "pets/cat/0.png"} {
-				file := filepath.Join(dir, name)
-				if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
-					t.Fatal(err)
-				}
-				if err := os.WriteFile(file, nil, 0o600); err != nil {
-					t.Fatal(err)
-				}
-			}
-			f := &File{WorkDir: dir}
-			var err error
-			if f.Spec, f.Plan, err = spec.Read([]byte("method: grid\nmetric: {name: loss}\n"+c.keys), "s.yaml"); err != nil {
-				t.Fatal(err)
-			}
-			if f.uploadedTree, err = f.snapshotTree(t.Context()); err != nil {
-				t.Fatal(err)
-			}
-			if got := yamlList(f.unsentInputs()); got != c.want {
+			dir := writeProject(t, map[string]string{
+				"train.py": c.source, "a.npz": "", "b.npz": "", "x, y.npz": "", "m.pt": "", "checkpoints/last.pt": "", "shards/0.npz": "", "pets/cat/0.png": "",
+			})
+			if got := yamlList(fileWithSnapshot(t, dir, c.keys).unsentInputs()); got != c.want {
 				t.Errorf("got %s, want %s", got, c.want)
 			}
 		})
