@@ -33,7 +33,7 @@ func (w *world) wantLeft(sweep, trial, want string) {
 	var words []string
 	for _, a := range list {
 		word := fmt.Sprintf("%d %s %d", a.Index, a.Name, a.Size)
-		f, err := w.Files.Artifacts.Open(a.Ref.TrialKey, a.Name)
+		f, err := w.OpenArtifact(w.Context(), a.Ref.TrialKey, a.Name)
 		if err == nil {
 			b, readErr := io.ReadAll(f)
 			if err = errors.Join(readErr, f.Close()); len(b) != int(a.Size) || err != nil {
@@ -100,7 +100,7 @@ func TestQuotaOfArtifacts(t *testing.T) {
 		if size, err := w.left.Size(); size != 900 || err != nil {
 			t.Errorf("artifacts take %d bytes, %v, want 900", size, err)
 		}
-		if _, err := w.Files.Artifacts.Open(ref.TrialKey, "small"); !errors.Is(err, sweeps.ErrNotFound) {
+		if _, err := w.OpenArtifact(t.Context(), ref.TrialKey, "small"); !errors.Is(err, sweeps.ErrNotFound) {
 			t.Errorf("the oldest is still there: %v", err)
 		}
 		if !strings.Contains(w.log.String(), "evicted the oldest artifacts") {
@@ -111,7 +111,7 @@ func TestQuotaOfArtifacts(t *testing.T) {
 		w.restart()
 		w.connect("a", 1, ref)
 		w.leave(ref, "one", 1)
-		if _, err := w.Files.Artifacts.Open(ref.TrialKey, "one"); !errors.Is(err, sweeps.ErrNotFound) {
+		if _, err := w.OpenArtifact(t.Context(), ref.TrialKey, "one"); !errors.Is(err, sweeps.ErrNotFound) {
 			t.Errorf("kept although the quota is 0: %v", err)
 		}
 	})

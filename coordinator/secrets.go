@@ -90,19 +90,22 @@ func (c *Coordinator) SourceTextForReader(ctx context.Context, sw *sweeps.Sweep,
 	}
 	secrets := append(c.SecretsOf(sw), secretsInCode(text)...) // an attempt may have run other code than was sent
 	inScripts := secrets.ExceptWords()
+	hide := func(f sweeps.SourceFile) string {
+		if !configfile.IsConfigFile(f.Path) {
+			return inScripts.Hide(f.Text)
+		}
+		shown := secretsInConfig(f).Hide(secrets.Hide(f.Text))
+		if configfile.IsSweepFile([]byte(shown)) {
+			return string(spec.RedactSecrets([]byte(shown)))
+		}
+		return shown
+	}
 	text.Files = slices.Clone(text.Files)
 	for i, f := range text.Files {
-		shown := inScripts.Hide(f.Text)
-		if configfile.IsConfigFile(f.Path) {
-			shown = secretsInConfig(f).Hide(secrets.Hide(f.Text))
-			if configfile.IsSweepFile([]byte(shown)) {
-				shown = string(spec.RedactSecrets([]byte(shown)))
-			}
-		}
 		// Compatibility: needed for data of releases up to a32d2f38.
 		if command.IsCredentialsFile(f.Path, []byte(f.Text)) {
 			text.Files[i].Text, text.Files[i].Omitted = "", true
-		} else if shown != f.Text {
+		} else if shown := hide(f); shown != f.Text {
 			text.Files[i].Text, text.Files[i].Digest = shown, chunk.Digest([]byte(shown))
 		}
 	}
@@ -180,7 +183,7 @@ func (c *Coordinator) OpenArtifact(ctx context.Context, trial sweeps.TrialKey, n
 	if err != nil {
 		return nil, err
 	}
-	f, err := c.Files.Artifacts.Open(trial, name)
+	f, err := c.Files.Artifacts.Open(t, name)
 	if err != nil || len(secrets) == 0 {
 		return f, err
 	}

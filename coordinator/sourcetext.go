@@ -61,8 +61,8 @@ func (c *Coordinator) storeSourceText(id sweeps.SweepID, text sweeps.SourceText)
 	}
 }
 
-// AttemptSourceText returns the files that an attempt found when it started, and what it ran.
-func (c *Coordinator) AttemptSourceText(ref sweeps.AttemptRef) (text sweeps.SourceText, run *sweeps.Provenance, err error) {
+// AttemptSourceText returns the files that an attempt found when it started, and its trial with the Run of that attempt.
+func (c *Coordinator) AttemptSourceText(ref sweeps.AttemptRef) (text sweeps.SourceText, ran *sweeps.Trial, err error) {
 	sw, t, err := files.ReadRecords(c.store, ref.TrialKey)
 	if err != nil {
 		return text, nil, err
@@ -72,19 +72,20 @@ func (c *Coordinator) AttemptSourceText(ref sweeps.AttemptRef) (text sweeps.Sour
 	if i < 0 {
 		return text, nil, fmt.Errorf("%w: trial %d has no record of what attempt %d ran; hint: `swath explain` lists its attempts", sweeps.ErrNotFound, t.Index, ref.Attempt)
 	}
-	run = attempts[i].Run
+	run, ran := attempts[i].Run, new(*t)
+	ran.Run = run
 	// Compatibility: needed for data of releases up to 59b84696.
 	if run.Files == nil { // an old record, so only the code version can be compared
 		for _, id := range []string{"", sw.Code.Sources} {
 			if text, err = c.store.SourceText(sw.ID, id); err != nil || (text.Version != "" && sweeps.SameCode(text.Version, run.Code)) {
-				return text, run, err
+				return text, ran, err
 			}
 		}
-		return sweeps.SourceText{}, run, nil
+		return sweeps.SourceText{}, ran, nil
 	}
 	var changed sweeps.SourceText
 	if text, err = c.store.SourceText(sw.ID, run.Files.Sources); err == nil && run.Files.Texts != "" {
 		changed, err = c.store.SourceText(sw.ID, run.Files.Texts)
 	}
-	return text.WithChanges(run.Files.Changes, changed), run, err
+	return text.WithChanges(run.Files.Changes, changed), ran, err
 }

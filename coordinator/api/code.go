@@ -57,19 +57,12 @@ func (s *codeService) GetSourceText(ctx context.Context, r *pb.GetSourceTextRequ
 		text, err := s.c.SourceText(string(sw.ID))
 		return &pb.GetSourceTextResponse{Text: wire.SourceTextToProto(s.c.SourceTextForReader(ctx, sw, text))}, err
 	}
-	ref := wire.RefFromProto(r.GetAttempt())
-	text, run, err := s.c.AttemptSourceText(ref)
+	text, ran, err := s.c.AttemptSourceText(wire.RefFromProto(r.GetAttempt()))
 	if err != nil {
 		return nil, err
 	}
-	t, err := s.c.FindTrial(fmt.Sprintf("%s/%d", sw.ID, ref.Index))
-	if err != nil {
-		return nil, err
-	}
-	attempt := *t
-	attempt.Run = run
 	return &pb.GetSourceTextResponse{
-		Text: wire.SourceTextToProto(s.c.SourceTextForReader(ctx, sw, text)), Run: wire.ProvenanceToProto(s.c.TrialForReader(ctx, sw, &attempt).Run),
+		Text: wire.SourceTextToProto(s.c.SourceTextForReader(ctx, sw, text)), Run: wire.ProvenanceToProto(s.c.TrialForReader(ctx, sw, ran).Run),
 	}, nil
 }
 

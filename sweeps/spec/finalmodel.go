@@ -100,6 +100,9 @@ func (s *Spec) singleConfigurationSpace(params sweeps.Params) *yaml.Node {
 // withOwnSecrets returns the parameters of a colleague's trial with this file's values in place of the hidden ones. If it has no such value, or several,
 // the placeholder stays, so that the file is refused.
 func (s *Spec) withOwnSecrets(params sweeps.Params) sweeps.Params {
+	if !command.HasPlaceholder(string(params.JSON())) {
+		return params
+	}
 	own := map[string]any{}
 	secrets := SecretsIn(s.source)
 	hide := func(value any) string {
@@ -115,7 +118,7 @@ func (s *Spec) withOwnSecrets(params sweeps.Params) sweeps.Params {
 			own[p.name()] = matches[0]
 		}
 	}
-	if restored, err := s.overrideParams(params, own); err == nil && command.HasPlaceholder(string(params.JSON())) {
+	if restored, err := s.overrideParams(params, own); err == nil {
 		return restored // it also has the expressions that use them
 	}
 	return params
