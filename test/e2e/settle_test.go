@@ -137,7 +137,7 @@ command: [sh, -c, 'echo "loss=$((100 + seed / 1000 + seed % 10)) size=$m"']
 	report := filepath.Join(s.dir, "r.md")
 	s.do("report", "s", "--claims", harness.WriteTempFile(t, "c.yaml", "claims: [{claim: small wins, best: {m: 1}}]"), "-o", report).Want(t, 0)
 	text, err := os.ReadFile(report)
-	if err != nil || !strings.Contains(string(text), "the seeds that selected a winner") || !strings.Contains(string(text), "small wins") {
+	if err != nil || strings.Count(string(text), "| 302.0 ± 1.6 |") != 2 || !strings.Contains(string(text), "small wins") {
 		t.Errorf("the report is %s (%v)", text, err)
 	}
 }
