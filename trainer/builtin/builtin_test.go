@@ -51,7 +51,7 @@ func TestRegistry(t *testing.T) {
 func TestEpochMetrics(t *testing.T) {
 	for name, want := range map[string][]string{
 		"dcgan": {"swd", "diversity"},
-		"vit":   {"train_loss", "train_accuracy", "test_loss", "test_accuracy", "test_accuracy_layer_#", "images_per_second"},
+		"vit":   {"train_loss", "train_accuracy", "val_loss", "val_accuracy", "test_loss", "test_accuracy", "test_accuracy_layer_#", "images_per_second"},
 	} {
 		if tr, _ := Lookup(name); !slices.Equal(tr.EpochMetrics(), want) {
 			t.Errorf("%s counts epochs in %v, want %v", name, tr.EpochMetrics(), want)

@@ -19,6 +19,8 @@ type Dataset struct {
 	Mean, Std []float64
 
 	Train, Test Split
+	// Validation is empty until [Dataset.HoldOutValidation] fills it.
+	Validation Split
 
 	// Notes say which images of a directory were left out, and why.
 	Notes []string

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	holdOutEvery    = 10 // without a directory of test images, every tenth image is a test image
+	testFraction    = 0.1 // without a directory of test images, every tenth image is a test image
 	singleClassName = "images"
 )
 
@@ -195,18 +195,8 @@ func (f *imageDir) findTestImages(l *lister, train *classDirs, s splitDirs) erro
 
 // holdOutTestImages moves every tenth image of each class from train to test.
 func (f *imageDir) holdOutTestImages() error {
-	all := f.train
-	f.train = fileList{}
-	seen := make([]int, len(f.classes))
-	for i, l := range all.labels {
-		to := &f.train
-		if seen[l]%holdOutEvery == holdOutEvery-1 {
-			to = &f.test
-		}
-		seen[l]++
-		to.paths = append(to.paths, all.paths[i])
-		to.labels = append(to.labels, l)
-	}
+	kept, held := holdOut(f.train.labels, len(f.classes), testFraction)
+	f.train, f.test = f.train.subset(kept), f.train.subset(held)
 	if len(f.test.paths) == 0 {
 		return fmt.Errorf("read image directory: %s has no directory of test images, and each class has too few images to hold out every tenth; "+
 			"hint: add images, or put them in the directories train and test", f.root)

@@ -45,6 +45,21 @@ func (s Set) ImageCounts(o Options) (train, test int) {
 	return train, test
 }
 
+// ValidationCount returns how many images [Dataset.HoldOutValidation] would hold out of a number of training images. The
+// set's classes must be known, and it must have so many images.
+func (s Set) ValidationCount(images int, fraction float64) (held int) {
+	// As in roundRobin, small classes run out, and the others share the rest evenly.
+	for i, have := range slices.Sorted(slices.Values(s.Train)) {
+		taken := images / (len(s.Train) - i)
+		if !s.synthetic {
+			taken = min(taken, have)
+		}
+		held += heldOutCount(taken, fraction)
+		images -= taken
+	}
+	return held
+}
+
 // count returns how many images the set has: of a class, or of all classes if class is empty.
 func (s Set) count(class string) (train, test int) {
 	if i := slices.Index(s.Classes, class); i >= 0 {

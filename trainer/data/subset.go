@@ -30,6 +30,36 @@ func (d *Dataset) subset(s Split, k splitName, n int, seed, split uint64) (Split
 	return d.selectImages(s, pickBalanced(s.Labels, len(d.Classes), n, seed, split)), nil
 }
 
+// HoldOutValidation returns a set in which a fraction of each class's training images are validation images instead. No seed
+// decides which. Mean and Std stay those of d. A fraction of 0 returns d itself.
+func (d *Dataset) HoldOutValidation(fraction float64) *Dataset {
+	if fraction == 0 {
+		return d
+	}
+	out := *d
+	kept, held := holdOut(d.Train.Labels, len(d.Classes), fraction)
+	out.Train, out.Validation = d.selectImages(d.Train, kept), d.selectImages(d.Train, held)
+	return &out
+}
+
+// holdOut divides the indices of images into those that stay and those that are held out, both in stored order. The latter
+// are spaced evenly within each class, because neighboring files are often alike.
+func holdOut(labels []int, classes int, fraction float64) (kept, held []int) {
+	seen := make([]int, classes)
+	for i, l := range labels {
+		if heldOutCount(seen[l]+1, fraction) > heldOutCount(seen[l], fraction) {
+			held = append(held, i)
+		} else {
+			kept = append(kept, i)
+		}
+		seen[l]++
+	}
+	return kept, held
+}
+
+// heldOutCount returns how many of a class's images are held out.
+func heldOutCount(images int, fraction float64) int { return int(float64(images) * fraction) }
+
 // BalancedIndices returns the indices of n images of a split of this set, evenly over the classes. It takes one image of each
 // class in turn, each class in its stored order, and skips classes that have run out. A whole split keeps its stored
 // order. n must be in [0, s.Len()].

@@ -27,6 +27,7 @@ func Params() []trainer.Param {
 	return []trainer.Param{
 		{Name: "dataset", Default: "cifar10", Help: "dataset: cifar10, fashion-mnist, shapes, or folder:PATH"},
 		{Name: "train_images", Default: 0, Help: "number of training images to use, balanced across classes; 0: all"},
+		{Name: "val_fraction", Default: 0.0, Max: 1, Open: trainer.OpenMax, Help: "fraction of each class's training images to hold out for val_loss and val_accuracy; the same images for every seed; 0: none"},
 		{Name: "test_images", Default: 0, Help: "number of test images to use, balanced across classes; 0: all"},
 		{Name: "image_size", Default: 32, Min: 1, Max: 1024, Help: "height and width to which images are resized, in pixels"},
 		{Name: "crop", Default: string(data.CropCenter), Choices: []string{string(data.CropCenter), string(data.CropNone)}, Help: "how the images of a folder:PATH dataset are made square: center crops the largest centered square; none resizes the whole image"},
@@ -61,7 +62,8 @@ func Params() []trainer.Param {
 // Config is a trial's checked hyperparameters, with derived values filled in.
 type Config struct {
 	Dataset                 string
-	TrainImages, TestImages int // 0: all
+	TrainImages, TestImages int     // 0: all
+	ValFraction             float64 // of the training images
 	ImageSize, Channels     int
 	Crop                    data.Crop
 	Classes                 int
@@ -101,6 +103,7 @@ func configFromValues(v trainer.Values) (Config, error) {
 		Dataset:         v.String("dataset"),
 		TrainImages:     v.Int("train_images"),
 		TestImages:      v.Int("test_images"),
+		ValFraction:     v.Float("val_fraction"),
 		ImageSize:       v.Int("image_size"),
 		Crop:            data.Crop(v.String("crop")),
 		Classes:         v.Int("classes"),
@@ -212,10 +215,24 @@ func (c *Config) dataOptions() data.Options {
 // checkData returns an error for each request that the dataset cannot meet.
 func (c *Config) checkData(set data.Set) []error {
 	errs := trainer.CheckData(set, c.dataOptions(), c.BatchSize)
+	if images, _ := set.ImageCounts(c.dataOptions()); len(errs) == 0 && set.Classes != nil {
+		held := set.ValidationCount(images, c.ValFraction)
+		if err := c.checkSplit(images-held, held); err != nil {
+			errs = append(errs, err)
+		}
+	}
 	if err := c.checkClasses(set.Classes); err != nil {
 		errs = append(errs, err)
 	}
 	return errs
+}
+
+// checkSplit returns an error if the hold-out leaves too few training or validation images.
+func (c *Config) checkSplit(train, validation int) error {
+	if c.ValFraction > 0 && validation == 0 {
+		return fmt.Errorf("val_fraction: %v is less than one image of each class (use a larger fraction, or more than %d training images)", c.ValFraction, train)
+	}
+	return trainer.CheckBatch(c.BatchSize, train)
 }
 
 // checkClasses returns an error for a dataset with more classes than the model.

@@ -46,6 +46,9 @@ func identity(c *Config, d *data.Dataset) checkpoint.Identity {
 	if c.Crop != data.CropCenter { // older checkpoints lack crop, and have this value
 		params["crop"] = string(c.Crop)
 	}
+	if c.ValFraction != 0 { // the same holds for val_fraction
+		params["val_fraction"] = number(c.ValFraction)
+	}
 	trainer.AddPrecisionToIdentity(params, c.Precision)
 	return checkpoint.Identity{Trainer: Name, Params: params}
 }
@@ -54,7 +57,7 @@ func identity(c *Config, d *data.Dataset) checkpoint.Identity {
 func fingerprint(d *data.Dataset) uint32 {
 	table := crc32.MakeTable(crc32.Castagnoli)
 	var sum uint32
-	for _, s := range []data.Split{d.Train, d.Test} {
+	for _, s := range []data.Split{d.Train, d.Validation, d.Test} {
 		sum = crc32.Update(sum, table, s.Images)
 		var labels []byte
 		for _, l := range s.Labels {

@@ -68,8 +68,9 @@ func TestResumedEqualsUninterrupted(t *testing.T) {
 	before := kernel.Threads()
 	defer kernel.SetThreads(before)
 	for name, params := range map[string]map[string]any{
-		"adamw": {"optimizer": "adamw", "weight_decay": 0.1},
-		"sgd":   {"optimizer": "sgd", "learning_rate": 0.01, "checkpoint_every": 2},
+		"adamw":      {"optimizer": "adamw", "weight_decay": 0.1},
+		"sgd":        {"optimizer": "sgd", "learning_rate": 0.01, "checkpoint_every": 2},
+		"validation": {"train_images": 100, "val_fraction": 0.5},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := elaborate(t, params)
@@ -190,6 +191,7 @@ func TestResumeRefusesAnotherTraining(t *testing.T) {
 	for want, params := range map[string]map[string]any{
 		"its patch_size is 8, but the trial's is 4":                                               {"patch_size": 4},
 		"it has no parameter crop, which is none here":                                            {"crop": "none"},
+		"it has no parameter val_fraction, which is 0.2 here":                                     {"val_fraction": 0.2},
 		"its seed is 5, but the trial's is 6":                                                     {"seed": 6},
 		"its images is 50 and 20":                                                                 {"train_images": 40},
 		"it has no parameter epochs, which is 1 here, its schedule is constant":                   {"schedule": "cosine"},

@@ -18,8 +18,8 @@
 //
 //   - The same parameters give the same weights, bit for bit, with any number of threads (on one kind
 //     of CPU).
-//   - The images in a subset do not depend on the seed. So repeats of a trial with other seeds see the
-//     same data.
+//   - The images in a subset, and the validation images, do not depend on the seed. So repeats of a
+//     trial with other seeds see the same data.
 package vit
 
 import (
@@ -65,7 +65,8 @@ func Open(ctx context.Context, c *Config, dir string) (*data.Dataset, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := trainer.Join(c.checkClasses(d.Classes), trainer.CheckBatch(c.BatchSize, d.Train.Len())); err != nil {
+	d = d.HoldOutValidation(c.ValFraction)
+	if err := trainer.Join(c.checkClasses(d.Classes), c.checkSplit(d.Train.Len(), d.Validation.Len())); err != nil {
 		return nil, fmt.Errorf("%w: %w", protocol.ErrSpec, err)
 	}
 	if d.Channels != c.Channels || d.Height != c.ImageSize || d.Width != c.ImageSize {

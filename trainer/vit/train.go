@@ -21,6 +21,7 @@ type Options = trainer.Options
 //   - train_loss and train_accuracy: means over the epoch's steps as they happened, so with
 //     dropout and under changing weights;
 //   - test_loss and test_accuracy: after the epoch, without dropout;
+//   - with val_fraction, val_loss and val_accuracy: the same on the validation images;
 //   - images_per_second: for the training steps only;
 //   - with probe_layers, test_accuracy_layer_1 and so on; the last equals test_accuracy.
 //
@@ -120,6 +121,13 @@ func (r *run) endEpoch(ctx context.Context, trained time.Duration) (map[string]f
 		"train_loss": r.sum.loss(), "train_accuracy": r.sum.accuracy(),
 		"test_loss": test.loss(), "test_accuracy": test.accuracy(),
 		"images_per_second": float64(r.sum.Images) / max(trained.Seconds(), 1e-9),
+	}
+	if r.data.Validation.Len() > 0 {
+		val, err := evaluate(ctx, r.model, r.data, r.data.Validation)
+		if err != nil {
+			return nil, fmt.Errorf("validating: %w", err)
+		}
+		metrics["val_loss"], metrics["val_accuracy"] = val.loss(), val.accuracy()
 	}
 	for l, correct := range test.layers {
 		metrics[layerAccuracyName(l+1)] = float64(correct) / float64(max(test.Images, 1))
