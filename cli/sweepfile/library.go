@@ -2,12 +2,14 @@ package sweepfile
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 
 	"swath/internal/fileio"
 	"swath/internal/suggest"
 	"swath/sweeps"
 	"swath/sweeps/library"
+	"swath/sweeps/spec"
 )
 
 // ReadSource reads a sweep file, or the sweep of the library that @NAME means. If a file has that name, the file is
@@ -23,6 +25,25 @@ func (a *Loader) ReadSource(file string) ([]byte, error) {
 	}
 	s, err := FromLibrary(name)
 	return s.Source, err
+}
+
+// AsLibraryFileOf returns the file of an unfinished sweep that was started with the same @NAME and the same flags, and otherwise f. The
+// library changes with swath and not by the user's edit, so the same command resumes the sweep as it began.
+func (f *File) AsLibraryFileOf(sw *sweeps.Sweep) *File {
+	isFromLibrary := strings.HasPrefix(f.Path, "@") && !fileio.IsFile(f.Path)
+	if !isFromLibrary || sw.File != f.Path || sw.State.Terminal() || !maps.Equal(overrides(f.Written, f.Source), overrides(sw.Written, sw.Source)) {
+		return f
+	}
+	stored := *f
+	stored.Written = sw.Written
+	return stored.withSource(sw.Source)
+}
+
+// overrides returns the digests of the values in a resolved source that differ from those written.
+func overrides(written sweeps.KeyDigests, source []byte) sweeps.KeyDigests {
+	digests := spec.DigestKeys(source)
+	maps.DeleteFunc(digests, func(key, digest string) bool { return written[key] == digest })
+	return digests
 }
 
 // FromLibrary returns the library sweep with the given name.
