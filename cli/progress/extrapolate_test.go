@@ -45,7 +45,7 @@ func TestETAOfLongTrials(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		const metric = "test_accuracy"
+		const metric = "val_accuracy"
 		trial := &sweeps.Trial{
 			TrialKey: sweeps.TrialKey{Index: c.index}, Params: planned.Params, State: sweeps.TrialRunning, Attempt: c.attempt, Started: ago(c.age),
 			Metrics: map[string]sweeps.Summary{metric: {Count: int64(len(c.values))}},

@@ -46,13 +46,13 @@ any other number. Unfinished trials count only in count() and sum(). --pivot mak
 
 --pareto lists the Pareto front of the metrics that have a goal, or of the columns that you specify. A metric without a goal
 gets one from its name, so accuracy is maximized. Other columns are minimized. A - in front of a name maximizes it.`,
-		Example: `  swath results vit-patch-size --where 'patch_size <= 8' --sort -test_accuracy
-  swath results quickstart --format csv --columns index,embed_dim,test_accuracy
+		Example: `  swath results vit-patch-size --where 'patch_size <= 8' --sort -val_accuracy
+  swath results quickstart --format csv --columns index,embed_dim,val_accuracy
   swath results quickstart --where 'state == "failed"' --columns index,error
-  swath results quickstart --group-by embed_dim --agg 'mean(test_accuracy), sd(test_accuracy), count()'
+  swath results quickstart --group-by embed_dim --agg 'mean(val_accuracy), sd(val_accuracy), count()'
   swath results quickstart --group-by state --agg 'sum(duration_s), count()'
   swath results quickstart --group-by learning_rate --pivot embed_dim
-  swath results quickstart --pareto=test_accuracy,duration_s
+  swath results quickstart --pareto=val_accuracy,duration_s
   swath results --sweeps 'vit-*' --group-by sweep
   swath results quickstart --all-metrics --format csv`,
 		Args: func(cmd *cobra.Command, args []string) error {

@@ -1,6 +1,7 @@
 package claims_test
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -19,7 +20,7 @@ import (
 )
 
 var (
-	studyCommand = regexp.MustCompile(`swath run @([a-z-]+)`)
+	studyName = regexp.MustCompile(`@([a-z-]+)`)
 	// resultTable matches the first table of a section: the values of the parameter, and the rows of results below them.
 	resultTable = regexp.MustCompile(`(?m)^\|[^|]+\|(.+)\|\n\|[-:|]+\n((?:\|.+\|\n)+)`)
 	claimRow    = regexp.MustCompile(`(?m)^\| ([^|]+) \| (supported|not supported|undecided) \|([^|]+)\|$`)
@@ -67,10 +68,11 @@ type publishedResult struct {
 
 func publishedIn(t *testing.T, section, claim string) publishedResult {
 	t.Helper()
-	study, ok := library.Get(studyCommand.FindStringSubmatch(section)[1])
+	study, ok := library.Get(studyName.FindStringSubmatch(section)[1])
 	if !ok {
 		t.Fatal("the library has no such sweep")
 	}
+	study.Source = bytes.ReplaceAll(study.Source, []byte("val_accuracy"), []byte("test_accuracy")) // as in the published runs
 	file, err := spec.Parse(study.Source, "study.yaml")
 	if err != nil {
 		t.Fatal(err)

@@ -26,7 +26,7 @@ func TestClaimsOfTheLibrary(t *testing.T) {
 	type measured = map[string]float64
 	type measure func(p sweeps.Params, noise float64) measured
 	accuracy := func(of func(p sweeps.Params) float64) measure {
-		return func(p sweeps.Params, noise float64) measured { return measured{"test_accuracy": 0.5 + of(p) + noise} }
+		return func(p sweeps.Params, noise float64) measured { return measured{"val_accuracy": 0.5 + of(p) + noise} }
 	}
 	distance := func(of func(p sweeps.Params) float64) measure {
 		return func(p sweeps.Params, noise float64) measured { return measured{"swd": 100 + 1000*(of(p)+noise)} }

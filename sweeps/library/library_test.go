@@ -39,6 +39,18 @@ func TestEverySweepSaysWhatItIsFor(t *testing.T) {
 	}
 }
 
+func TestViTSweepsSelectOnValidationImages(t *testing.T) {
+	for _, s := range library.All() {
+		file, _, err := spec.Read(s.Source, s.Name+".yaml")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if file.Trainer == "vit" && (file.Objective.Name != "val_accuracy" || !strings.Contains(string(s.Source), "\n  val_fraction:")) {
+			t.Errorf("%s ranks by %s, or holds out no images", s.Name, file.Objective.Name)
+		}
+	}
+}
+
 func TestGet(t *testing.T) {
 	if s, ok := library.Get("quickstart"); !ok || !strings.Contains(string(s.Source), "trainer: vit") {
 		t.Errorf("quickstart is %+v, %v", s, ok)

@@ -13,7 +13,7 @@ method: grid
 repeat: 3
 resources: {gpus: 0} # the models are too small to gain from a GPU
 metric:
-  name: test_accuracy
+  name: val_accuracy
   goal: maximize
 parameters:
   embed_dim:
@@ -24,6 +24,7 @@ parameters:
     value: shapes
   train_images:
     value: 16000
+  val_fraction: {value: 0.1} # held out of the training images, to rank the trials
   test_images:
     value: 1000
   image_size:

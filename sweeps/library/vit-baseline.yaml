@@ -9,7 +9,7 @@ name: vit-baseline
 trainer: vit
 method: grid
 metric:
-  name: test_accuracy
+  name: val_accuracy
   goal: maximize
 parameters:
   patch_size:
@@ -22,6 +22,7 @@ parameters:
     expr: patch_size * patch_size * 3 * 5 # patch area x channels x 5
   dataset:
     value: cifar10
+  val_fraction: {value: 0.2} # holds out 10,000 images, as many as the test set has
   learning_rate:
     value: 1e-4
   batch_size:

@@ -8,7 +8,7 @@ name: vit-class-token-layer
 trainer: vit
 method: grid
 metric:
-  name: test_accuracy
+  name: val_accuracy
   goal: maximize
 parameters:
   class_token_layer:
@@ -23,6 +23,7 @@ parameters:
     expr: patch_size * patch_size * 3 * 5 # patch area x channels x 5
   dataset:
     value: cifar10
+  val_fraction: {value: 0.2} # holds out 10,000 images, as many as the test set has
   learning_rate:
     value: 1e-4
   batch_size:
@@ -40,4 +41,4 @@ parameters:
 claims:
   - claim: Later class tokens are better.
     larger_is_better: class_token_layer
-    noise: 0.0043 # the standard deviation between three seeds of vit-baseline
+    noise: 0.0043 # assumed from test_accuracy: its standard deviation between three seeds of vit-baseline

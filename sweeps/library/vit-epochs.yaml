@@ -3,13 +3,13 @@
 #
 #   swath run @vit-epochs --slots 1
 #
-# Compare test accuracy and training accuracy over the epochs: when does the model start to overfit?
+# Compare validation accuracy and training accuracy over the epochs: when does the model start to overfit?
 # The metrics test_accuracy_layer_1 to 4 classify the class token after each layer of the same model.
 name: vit-epochs
 trainer: vit
 method: grid
 metric:
-  name: test_accuracy
+  name: val_accuracy
   goal: maximize
 continue: epochs
 checkpoints:
@@ -27,6 +27,7 @@ parameters:
     expr: patch_size * patch_size * 3 * 5 # patch area x channels x 5
   dataset:
     value: cifar10
+  val_fraction: {value: 0.2} # holds out 10,000 images, as many as the test set has
   learning_rate:
     value: 1e-4
   batch_size:

@@ -9,7 +9,7 @@ name: vit-heads
 trainer: vit
 method: grid
 metric:
-  name: test_accuracy
+  name: val_accuracy
   goal: maximize
 parameters:
   heads:
@@ -22,6 +22,7 @@ parameters:
     expr: patch_size * patch_size * 3 * 5 # patch area x channels x 5
   dataset:
     value: cifar10
+  val_fraction: {value: 0.2} # holds out 10,000 images, as many as the test set has
   learning_rate:
     value: 1e-4
   batch_size:
@@ -42,4 +43,4 @@ claims:
   - claim: Heads show no pattern.
     no_effect: heads
     within: 0.01
-    noise: 0.0043 # the standard deviation between three seeds of vit-baseline
+    noise: 0.0043 # assumed from test_accuracy: its standard deviation between three seeds of vit-baseline

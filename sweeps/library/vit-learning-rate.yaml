@@ -8,7 +8,7 @@ name: vit-learning-rate
 trainer: vit
 method: grid
 metric:
-  name: test_accuracy
+  name: val_accuracy
   goal: maximize
 parameters:
   learning_rate:
@@ -23,6 +23,7 @@ parameters:
     expr: patch_size * patch_size * 3 * 5 # patch area x channels x 5
   dataset:
     value: cifar10
+  val_fraction: {value: 0.2} # holds out 10,000 images, as many as the test set has
   batch_size:
     value: 100
   image_size:
@@ -38,4 +39,4 @@ parameters:
 claims:
   - claim: 1e-4 is the right learning rate.
     best: {learning_rate: 1e-4}
-    noise: 0.0043 # the standard deviation between three seeds of vit-baseline
+    noise: 0.0043 # assumed from test_accuracy: its standard deviation between three seeds of vit-baseline

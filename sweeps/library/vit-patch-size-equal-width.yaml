@@ -9,7 +9,7 @@ name: vit-patch-size-equal-width
 trainer: vit
 method: grid
 metric:
-  name: test_accuracy
+  name: val_accuracy
   goal: maximize
 parameters:
   patch_size:
@@ -22,6 +22,7 @@ parameters:
     value: 240 # the width at patch size 4 in vit-patch-size
   dataset:
     value: cifar10
+  val_fraction: {value: 0.2} # holds out 10,000 images, as many as the test set has
   learning_rate:
     value: 1e-4
   batch_size:
@@ -39,4 +40,4 @@ parameters:
 claims:
   - claim: Patch 4 is slightly best at equal width, too.
     best: {patch_size: 4}
-    noise: 0.0043 # the standard deviation between three seeds of vit-baseline
+    noise: 0.0043 # assumed from test_accuracy: its standard deviation between three seeds of vit-baseline

@@ -15,7 +15,7 @@ trainer: vit
 method: grid
 settle: {within: 0.01, max_seeds: 10}
 metric:
-  name: test_accuracy
+  name: val_accuracy
   goal: maximize
 parameters:
   patch_size:
@@ -33,6 +33,7 @@ parameters:
     value: 2
   dataset:
     value: cifar10
+  val_fraction: {value: 0.2} # holds out 10,000 images, as many as the test set has
   epochs:
     value: 1
   batch_size:

@@ -10,7 +10,7 @@ name: vit-patch-size
 trainer: vit
 method: grid
 metric:
-  name: test_accuracy
+  name: val_accuracy
   goal: maximize
 parameters:
   patch_size:
@@ -23,6 +23,7 @@ parameters:
     expr: patch_size * patch_size * 3 * 5 # patch area x channels x 5
   dataset:
     value: cifar10
+  val_fraction: {value: 0.2} # holds out 10,000 images, as many as the test set has
   learning_rate:
     value: 1e-4
   batch_size:
@@ -42,8 +43,8 @@ constraints:
 claims:
   - claim: Patch 4 is slightly best.
     best: {patch_size: 4}
-    noise: 0.0043 # the standard deviation between three seeds of vit-baseline
+    noise: 0.0043 # assumed from test_accuracy: its standard deviation between three seeds of vit-baseline
   - claim: Patch sizes 2 to 16 do almost equally well.
     no_effect: patch_size
     within: 0.05
-    noise: 0.0043 # the standard deviation between three seeds of vit-baseline
+    noise: 0.0043 # assumed from test_accuracy: its standard deviation between three seeds of vit-baseline

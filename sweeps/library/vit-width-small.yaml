@@ -9,7 +9,7 @@ name: vit-width-small
 trainer: vit
 method: grid
 metric:
-  name: test_accuracy
+  name: val_accuracy
   goal: maximize
 parameters:
   patch_size:
@@ -27,7 +27,8 @@ parameters:
   dataset:
     value: cifar10
   train_images:
-    value: 10000
+    value: 12500
+  val_fraction: {value: 0.2} # leaves 10,000 images for training
   test_images:
     value: 2000
   image_size:

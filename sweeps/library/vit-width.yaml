@@ -9,7 +9,7 @@ name: vit-width
 trainer: vit
 method: grid
 metric:
-  name: test_accuracy
+  name: val_accuracy
   goal: maximize
 parameters:
   embed_dim:
@@ -24,6 +24,7 @@ parameters:
     value: 10
   dataset:
     value: cifar10
+  val_fraction: {value: 0.2} # holds out 10,000 images, as many as the test set has
   learning_rate:
     value: 1e-4
   batch_size:
@@ -39,7 +40,7 @@ parameters:
 claims:
   - claim: A wider embedding is more accurate.
     larger_is_better: embed_dim
-    noise: 0.0043 # the standard deviation between three seeds of vit-baseline
+    noise: 0.0043 # assumed from test_accuracy: its standard deviation between three seeds of vit-baseline
   - claim: A wider MLP is more accurate.
     larger_is_better: mlp_dim
-    noise: 0.0043 # the standard deviation between three seeds of vit-baseline
+    noise: 0.0043 # assumed from test_accuracy: its standard deviation between three seeds of vit-baseline

@@ -247,7 +247,7 @@ func TestALibrarySweepTrainsOnEmulatedGPUs(t *testing.T) {
 	standInGPUs(t)
 	t.Setenv("CUDA_VISIBLE_DEVICES", "0,1")
 	run := []string{"@vit-heads", "--run-cap", "2"}
-	for set := range strings.FieldsSeq("dataset=shapes train_images=10 test_images=10 batch_size=10 encoder_layers=1 embed_dim=12 mlp_dim=8 image_size=8 epochs=1") {
+	for set := range strings.FieldsSeq("dataset=shapes train_images=20 val_fraction=0.5 test_images=10 batch_size=10 encoder_layers=1 embed_dim=12 mlp_dim=8 image_size=8 epochs=1") {
 		run = append(run, "--set", set)
 	}
 	results := func(at []string, more ...string) []harness.Row {

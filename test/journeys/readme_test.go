@@ -53,7 +53,7 @@ func TestFromALaptopToTwoWorkers(t *testing.T) {
 
 	laptop.ok(line("submit @") + " --set dataset=folder:pets --set classes=2 --set epochs=1 --set batch_size=4 --set train_images=0 --set test_images=0")
 	laptop.ok(line("watch vit")).WantStdout(t, "6 finished")
-	laptop.ok(line("results vit")).WantStdout(t, "patch_size", "test_accuracy")
+	laptop.ok(line("results vit")).WantStdout(t, "patch_size", "val_accuracy")
 	laptop.ok("swath results --sweeps 'vit-*' --group-by sweep,worker --format csv").WantStdout(t, "vit-patch-size-small,gpu1", "vit-patch-size-small,gpu2")
 	laptop.ok(line("report vit") + " && test -s report.html")
 	laptop.ok(`swath checkpoints get vit-patch-size-small/best --out best && test -n "$(ls best)"`)

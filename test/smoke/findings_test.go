@@ -84,7 +84,7 @@ func checkIntervals(t *testing.T, section, report string) {
 // was settled, or else the objective of each finished trial.
 func resultsOf(t *testing.T, study, home string) (results []float64) {
 	t.Helper()
-	file := librarySweep(t, study)
+	file := publishedSweep(t, study)
 	if file.Settle != nil {
 		return numbersIn(t, harness.RunInProcess(t, "compare", study, "--format", "csv", "--home", home).Want(t, 0).Out, "mean")
 	}
@@ -151,7 +151,7 @@ func TestLibraryUsesMeasuredNoise(t *testing.T) {
 	} {
 		measured := fmt.Sprintf("%.2g", noiseOf(t, baseline))
 		for _, name := range studies {
-			for _, claim := range librarySweep(t, name).Claims {
+			for _, claim := range publishedSweep(t, name).Claims {
 				if claim.Kind != spec.Near && fmt.Sprint(claim.Noise) != measured {
 					t.Errorf("@%s judges %q with a noise of %v, but the measured noise is %s", name, claim.Text, claim.Noise, measured)
 				}
@@ -201,18 +201,63 @@ type studyObjective struct{ name, goal, format string }
 
 func objectiveOf(t *testing.T, study string) studyObjective {
 	t.Helper()
-	file := librarySweep(t, study)
+	file := publishedSweep(t, study)
 	formats := map[string]string{"test_accuracy": "%.3f", "swd": "%.1f"}
 	return studyObjective{file.Objective.Name, string(file.Objective.Goal), formats[file.Objective.Name]}
 }
 
-func librarySweep(t *testing.T, study string) *spec.Spec {
+// publishedSource returns the sweep file of a published run, by the page's recipe. The files of GAN studies stay as they are.
+func publishedSource(t *testing.T, study string) string {
 	t.Helper()
-	sweep, ok := library.Get(study)
-	if !ok {
-		t.Fatal("the library has no such sweep")
+	page, err := os.ReadFile("../../docs/findings.md")
+	if err != nil {
+		t.Fatal(err)
 	}
-	file, _, err := spec.Read(sweep.Source, study+".yaml")
+	recipe := regexp.MustCompile(`swath library show \S+ \| sed '/(\w+)/d; s/(\w+)/(\w+)/' >`).FindStringSubmatch(string(page))
+	sweep, ok := library.Get(study)
+	if !ok || recipe == nil {
+		t.Fatal("the library has no such sweep, or the page has no recipe")
+	}
+	var source strings.Builder
+	for line := range strings.Lines(string(sweep.Source)) {
+		if !strings.Contains(line, recipe[1]) {
+			source.WriteString(strings.Replace(line, recipe[2], recipe[3], 1))
+		}
+	}
+	return source.String()
+}
+
+// TestRecipeRepeatsThePublishedViTRuns checks that swath accepts the files that the page's recipe writes, and that their trials are
+// the exported ones. A trial's ID covers its trainer and all its parameters.
+func TestRecipeRepeatsThePublishedViTRuns(t *testing.T) {
+	t.Parallel()
+	exports, _ := filepath.Glob("../../docs/findings/vit-*/trials.csv")
+	if len(exports) == 0 {
+		t.Fatal("there are no exports")
+	}
+	for _, export := range exports {
+		study := filepath.Base(filepath.Dir(export))
+		published, err := os.ReadFile(export)
+		if err != nil {
+			t.Fatal(err)
+		}
+		file := harness.WriteTempFile(t, "published.yaml", publishedSource(t, study))
+		plan := harness.RunInProcess(t, "plan", file, "--json", "--home", t.TempDir()).Want(t, 0).WantStderr(t, "maximize test_accuracy")
+		for line := range strings.Lines(plan.Out) {
+			var trial struct{ ID string }
+			if err := json.Unmarshal([]byte(line), &trial); err != nil {
+				t.Fatal(err)
+			}
+			if !strings.Contains(string(published), "\n"+trial.ID+",") {
+				t.Errorf("the export of %s lacks the trial %s", study, line)
+			}
+		}
+	}
+}
+
+func publishedSweep(t *testing.T, study string) *spec.Spec {
+	t.Helper()
+	file, _, err := spec.Read([]byte(publishedSource(t, study)), study+".yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
