@@ -36,6 +36,7 @@ func (a *commands) rerunCommand() *cobra.Command {
 trials that failed or were cancelled. In a cancelled sweep, trials that never started count as cancelled. A trial given as
 SWEEP/INDEX or SWEEP/FIRST-LAST runs again even if it finished, and its old model and artifacts are kept under replaced/
 among its artifacts. An unfinished trial resumes from its latest checkpoint, unless you pass --fresh.
+A cancelled sweep that still lacks trials stays cancelled, and swath resume runs the rest.
 
 The trials run your current code. To reproduce a result with its own code, use swath explain --code.
 

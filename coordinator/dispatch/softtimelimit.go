@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"swath/sweeps"
@@ -35,8 +36,17 @@ func (s *State) enforceSoftLimit(now time.Time, sw *sweep) {
 }
 
 // isNewTrial reports whether a pending trial has had no attempt since the sweep began, or since it was continued after its end.
+// The trials that a user has added do not count.
 func (sw *sweep) isNewTrial(t *sweeps.Trial) bool {
-	return t.Attempts() == 0 || t.Ended.Before(sw.Recovery.Since)
+	return (t.Attempts() == 0 || t.Ended.Before(sw.Recovery.Since)) && !slices.Contains(sw.AddedByUser, t.Index)
+}
+
+// exemptFromSoftLimit lets all trials run that a user has added, because some of the seeds or of the longer runs would be an unfair comparison.
+func (sw *sweep) exemptFromSoftLimit(added []*sweeps.Trial) {
+	sw.AddedByUser = slices.Clip(sw.AddedByUser)
+	for _, t := range added {
+		sw.AddedByUser = append(sw.AddedByUser, t.Index)
+	}
 }
 
 // closeAtSoftLimit records that the soft limit has kept a trial from starting.

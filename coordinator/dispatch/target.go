@@ -93,6 +93,7 @@ func (s *State) reopen(now time.Time, sw *sweep, closeReason string) {
 		sw.Reason = "" // the reason was that it had found enough
 	}
 	sw.Closed, sw.TargetReached = false, false
+	sw.Cancellation = nil
 	if closeReason != "" {
 		s.closeSweep(now, sw, closeReason)
 	}
