@@ -279,7 +279,7 @@ func TestReportOfAnyState(t *testing.T) {
 		lacks  string
 	}{
 		"nothing began": {0, nil, []string{"**No trial has started yet.**", "Search space"}, "failed"},
-		"it runs":       {4, reports("loss", lossOf), []string{"The sweep is still running, and 4 of 9 trials have ended.", "10:00 to 11:00 UTC"}, "are worse"},
+		"it runs":       {4, reports("loss", lossOf), []string{"The sweep is unfinished: it is still running, after 4 of 9 trials.", "10:00 to 11:00 UTC"}, "are worse"},
 		"all failed":    {9, fails, []string{"**No trial finished. 9 trials: 9 failed.**", "- 9 trials failed: out of paper"}, "Results"},
 		"no metric":     {9, func(*sweeps.Trial) {}, []string{"**9 trials finished, and reported no metric.**"}, "Results"},
 		"no number":     {9, reports("loss", func(sweeps.Params) float64 { return math.NaN() }), []string{"none has a finite value of loss"}, "| trials |"},
@@ -308,6 +308,29 @@ func TestReportOfAnyState(t *testing.T) {
 		}
 		if strings.Contains(markdown, c.lacks) {
 			t.Errorf("%s: the report says %q:\n%s", name, c.lacks, markdown)
+		}
+	}
+}
+
+func TestReportBeginsWithWhatItLeavesOut(t *testing.T) {
+	const file = "program: t.py\nmethod: grid\nmetric: {name: loss}\ntime_limit: 1h\nparameters: {x: {values: [1, 2, 3]}}"
+	cancel := func(s *report.Sweep) { s.State, s.Closed, s.Total = sweeps.SweepCancelled, true, 2 }
+	for want, change := range map[string]func(*report.Sweep){
+		"The sweep was cancelled after 2 of 3 trials.":                  cancel,
+		"The sweep was stopped at its time limit, after 2 of 3 trials.": func(s *report.Sweep) { cancel(s); s.RunTime = time.Hour },
+		"The sweep is unfinished: it was paused after 2 of 3 trials.":   func(s *report.Sweep) { s.State = sweeps.SweepPaused },
+		"This report is filtered, and covers only the trials with x != 3.": func(s *report.Sweep) {
+			s.State, s.Where = sweeps.SweepFinished, "x != 3"
+		},
+	} {
+		s := sweep(t, file, 2, reports("loss", func(sweeps.Params) float64 { return 1 }))
+		change(&s)
+		d, err := report.New([]report.Sweep{s}, begun)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if first, _ := d.Blocks[0].(report.Text); first.Text != want {
+			t.Errorf("the report begins with %v, want %s", d.Blocks[0], want)
 		}
 	}
 }

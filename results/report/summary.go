@@ -11,22 +11,44 @@ import (
 	"swath/sweeps/spec"
 )
 
-// headline completes the text about the winner with the state of the sweep, or replaces it if there is no winner.
-func (s *Sweep) headline(winner string) string {
-	text := s.winnerText(winner)
-	ended := s.Counts.Ended()
-	allEnded := s.Total >= 0 && ended >= s.Total
-	if ended == 0 || allEnded {
-		return text
+// scope says what the results leave out: the trials that a filter excludes, and those that the sweep has not run.
+func (s *Sweep) scope() (list []string) {
+	if s.Where != "" {
+		list = append(list, fmt.Sprintf("This report is filtered, and covers only the trials with %s.", s.Where))
 	}
-	of := ""
-	if s.Total >= 0 {
-		of = " of " + pluralize(s.Total, "trial")
+	if s.State == sweeps.SweepFinished {
+		return list
 	}
-	if s.State.Terminal() {
-		return fmt.Sprintf("%s The sweep was stopped after %d%s.", text, ended, of)
+	total := s.Total
+	if s.Closed { // the total has only the trials that started
+		total = s.plannedTrials()
 	}
-	return fmt.Sprintf("%s The sweep is still running, and %d%s have ended.", text, ended, of)
+	of := func(n int64) string {
+		if total < 0 {
+			return pluralize(n, "trial")
+		}
+		return fmt.Sprintf("%d of %s", n, pluralize(total, "trial"))
+	}
+	completed := s.Counts.Finished + s.Counts.Failed
+	switch {
+	case s.File.OutOfTime(s.Sweep):
+		return append(list, fmt.Sprintf("The sweep was stopped at its time limit, after %s.", of(completed)))
+	case s.State == sweeps.SweepCancelled, s.State == sweeps.SweepCancelling:
+		return append(list, fmt.Sprintf("The sweep was cancelled after %s.", of(completed)))
+	case s.State == sweeps.SweepPaused:
+		return append(list, fmt.Sprintf("The sweep is unfinished: it was paused after %s.", of(completed)))
+	}
+	return append(list, fmt.Sprintf("The sweep is unfinished: it is still running, after %s.", of(completed)))
+}
+
+// plannedTrials returns how many trials the sweep has if it runs to its end, or -1 if that is unknown.
+func (s *Sweep) plannedTrials() int64 {
+	if _, plan, err := spec.ReadSweep(s.Sweep); err == nil {
+		if count := plan.Count(); count.Bounded && count.Exact {
+			return max(count.Trials, s.Total)
+		}
+	}
+	return -1
 }
 
 // leadSentence returns the highlighted answer. It names the values of a single winner; several winners have a table.
@@ -37,8 +59,8 @@ func (s *Sweep) leadSentence() string {
 	return s.labeledConclusion.LeadSentence()
 }
 
-// winnerText returns the text about the winner, or explains why there is none.
-func (s *Sweep) winnerText(winner string) string {
+// headline returns the text about the winner, or explains why there is none.
+func (s *Sweep) headline(winner string) string {
 	finished, scores := int(s.summary.Counts.Finished), s.conclusion.FinalScoresSentence()
 	switch {
 	case len(s.Rows) == 0:
