@@ -317,7 +317,7 @@ func (a *Runner) followToEnd(ctx context.Context, cl *home.Client, j *Job) error
 	isDetached := isLongLived && (errors.Is(err, app.ErrInterrupted) || console.IsBrokenPipe(err))
 	switch {
 	case (err == nil || errors.Is(err, app.ErrTrialsFailed)) && !j.AsJSON:
-		return errors.Join(err, a.promptForObjective(ctx, cl, j.target.ID, j.File))
+		return a.promptForObjective(ctx, cl, j.target.ID, j.File, err)
 	case errors.Is(context.Cause(ctx), ErrGaveUp), errors.Is(context.Cause(ctx), sweeps.ErrConflict): // the user is told why
 	case isDetached:
 		a.Note("\ndetached; %s keeps running on the coordinator\nhint: follow it with `swath watch %s`, or end it with `swath cancel %[2]s`", name, shell.Quote(name))

@@ -18,8 +18,8 @@ import (
 )
 
 // promptForObjective lets the user press the number of the candidate that is the objective, if there is a terminal. The recorded output is then read
-// again, and the sweep file gets the entry.
-func (a *Runner) promptForObjective(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *sweepfile.File) error {
+// again, and the sweep file gets the entry. outcome is the error of the run, which is returned unless the choice has supplied the missing result.
+func (a *Runner) promptForObjective(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *sweepfile.File, outcome error) error {
 	st, err := cl.Sweep(ctx, string(id))
 	if err != nil {
 		return err
@@ -28,7 +28,7 @@ func (a *Runner) promptForObjective(ctx context.Context, cl *home.Client, id swe
 	needsChoice := st.MayBe.WithholdWinner() && st.MayBe[0].Name == "" && !f.Spec.IsDerived(f.Spec.Objective.Name)
 	_, isTerminal := console.TerminalWidth(a.Stderr)
 	if !needsChoice || !isTerminal || !a.CanPrompt() {
-		return nil
+		return outcome
 	}
 
 	a.Note("Press 1 to %d to choose now, or any other key to decide later", len(st.MayBe))
@@ -50,9 +50,13 @@ func (a *Runner) promptForObjective(ctx context.Context, cl *home.Client, id swe
 	}
 	_ = term.Restore(in, before) // nothing else can be done
 	if choice < 0 || choice >= len(st.MayBe) {
-		return nil
+		return outcome
 	}
-	return a.applyObjectiveChoice(ctx, cl, st, st.MayBe[choice], f)
+	err = a.applyObjectiveChoice(ctx, cl, st, st.MayBe[choice], f)
+	if err == nil && st.Counts.Failed > 0 {
+		return outcome
+	}
+	return err
 }
 
 // applyObjectiveChoice makes a candidate the objective of a sweep, and writes it into the sweep file. A file that was changed, or that has metrics, stays.

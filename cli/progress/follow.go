@@ -21,7 +21,7 @@ import (
 type Options struct {
 	AsJSON       bool
 	DashboardURL string // the address of the sweep's dashboard page, for the first JSON event
-	// Strict makes it a failure if the sweep ends or pauses without any value of an objective or a constrained metric.
+	// Strict makes it a failure if the sweep ends or pauses without any value of a constrained metric, or of a goal that does not rank it.
 	Strict bool
 	// RunsSweep says that the command does more than watch, so it writes a chosen objective to the user's file.
 	RunsSweep bool
@@ -121,11 +121,23 @@ func (a *Follower) printOutcome(ctx context.Context, cl *home.Client, last *swee
 
 // isFailure reports whether the command must exit with code 1.
 func (e *sweepOutcome) isFailure(file *spec.Spec, opt Options) bool {
-	noResult := slices.Contains(e.missingMetrics, file.Objective.Name) || (file.Objective.Name == "" && e.Counts.Finished == 0)
-	cancelledWithoutResult := noResult && e.State == sweeps.SweepCancelled
+	goals := file.ParetoObjectives()
+	if all := file.Objectives(); goals == nil && all != nil {
+		goals = all[:1]
+	}
+	hasResult := false
+	for i := range e.rows {
+		switch r := &e.rows[i]; {
+		case r.State == sweeps.TrialFailed:
+			return true
+		case r.State == sweeps.TrialFinished && !hasResult:
+			hasResult = !slices.ContainsFunc(goals, func(o sweeps.Objective) bool { _, ok := r.Result(o.Name); return !ok })
+		}
+	}
+	needsResult := goals != nil || e.State == sweeps.SweepCancelled
 	lacksObjective := e.PausedForObjective && file.AwaitsObjective()
 	failsByPause := e.State == sweeps.SweepPaused && (opt.FailOnPause || lacksObjective)
-	return e.Counts.Failed > 0 || (len(e.missingMetrics) > 0 && opt.Strict) || cancelledWithoutResult || failsByPause
+	return (needsResult && !hasResult) || (len(e.missingMetrics) > 0 && opt.Strict) || failsByPause
 }
 
 // showProgress shows a sweep's progress after every change, and at intervals in between, until the sweep has ended or opt

@@ -27,28 +27,34 @@ func TestEachWarningIsPrintedOnce(t *testing.T) {
 }
 
 func TestExitCodeOfAnOutcome(t *testing.T) {
+	value := map[string]float64{"loss": 1}
+	good := results.Row{State: sweeps.TrialFinished, Metrics: value, Best: value}
+	empty, failed := results.Row{State: sweeps.TrialFinished}, results.Row{State: sweeps.TrialFailed}
+	cancelled := results.Row{State: sweeps.TrialCancelled, Metrics: value, Best: value}
 	for _, c := range []struct {
 		name    string
 		state   sweeps.SweepState
-		counts  sweeps.Counts
-		noValue bool
+		rows    []results.Row
+		missing []string
 		opt     Options
 		want    bool
 	}{
-		{"finished", sweeps.SweepFinished, sweeps.Counts{Finished: 2}, false, Options{Strict: true}, false},
-		{"a failed trial", sweeps.SweepFinished, sweeps.Counts{Finished: 1, Failed: 1}, false, Options{}, true},
-		{"no value", sweeps.SweepFinished, sweeps.Counts{Finished: 2}, true, Options{}, false},
-		{"no value, strict", sweeps.SweepFinished, sweeps.Counts{Finished: 2}, true, Options{Strict: true}, true},
-		{"cancelled with a result", sweeps.SweepCancelled, sweeps.Counts{Finished: 1}, false, Options{}, false},
-		{"cancelled without a result", sweeps.SweepCancelled, sweeps.Counts{}, true, Options{}, true},
-		{"a paused run", sweeps.SweepPaused, sweeps.Counts{}, false, Options{ExitOnPause: true}, false},
-		{"paused without a value, strict", sweeps.SweepPaused, sweeps.Counts{Finished: 3}, true, Options{ExitOnPause: true, Strict: true}, true},
-		{"a paused watch", sweeps.SweepPaused, sweeps.Counts{}, false, Options{ExitOnPause: true, FailOnPause: true}, true},
+		{"finished", sweeps.SweepFinished, []results.Row{empty, good}, nil, Options{Strict: true}, false},
+		{"a failed trial", sweeps.SweepFinished, []results.Row{good, failed}, nil, Options{}, true},
+		{"no value", sweeps.SweepFinished, []results.Row{empty, empty}, []string{"loss"}, Options{}, true},
+		{"no value of a constraint", sweeps.SweepFinished, []results.Row{good}, []string{"size"}, Options{}, false},
+		{"no value of a constraint, strict", sweeps.SweepFinished, []results.Row{good}, []string{"size"}, Options{Strict: true}, true},
+		{"cancelled with a result", sweeps.SweepCancelled, []results.Row{good, cancelled}, nil, Options{}, false},
+		{"cancelled before a trial finished", sweeps.SweepCancelled, []results.Row{cancelled}, nil, Options{}, true},
+		{"a paused run", sweeps.SweepPaused, []results.Row{good}, nil, Options{ExitOnPause: true}, false},
+		{"paused without a value", sweeps.SweepPaused, []results.Row{empty}, []string{"loss"}, Options{ExitOnPause: true}, true},
+		{"a paused watch", sweeps.SweepPaused, []results.Row{good}, nil, Options{ExitOnPause: true, FailOnPause: true}, true},
 	} {
-		e := sweepOutcome{Progress: &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{State: c.state, Counts: c.counts}}}}
-		if c.noValue {
-			e.missingMetrics = []string{"loss"}
+		for i := range c.rows {
+			c.rows[i].Index = int64(i)
 		}
+		progress := &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{State: c.state}}}
+		e := sweepOutcome{Progress: progress, rows: c.rows, missingMetrics: c.missing}
 		if got := e.isFailure(testFile(t, "").Spec, c.opt); got != c.want {
 			t.Errorf("%s: failed is %t", c.name, got)
 		}

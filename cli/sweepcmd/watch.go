@@ -34,10 +34,10 @@ func (a *commands) watchCommand() *cobra.Command {
 the sweep. If the coordinator stops, watch waits up to ten minutes for it to come back. After a login
 over SSH, it waits for as long as the server is unreachable.
 
-The exit code is 1 if trials failed or the sweep was cancelled without any result, and 4 if --timeout
+The exit code is 1 if trials failed or no finished trial has a value of the objective, and 4 if --timeout
 expired. A paused sweep may be resumed, so watch keeps waiting unless you pass --exit-on-pause.`,
 		Example: `  swath watch quickstart
-  swath watch quickstart --timeout 2h --exit-on-pause --strict
+  swath watch quickstart --timeout 2h --exit-on-pause
   swath watch quickstart --json | jq 'select(.event=="trial")'`,
 		Args: app.ExactSweepArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error { return a.watch(cmd.Context(), args[0], opt) },
@@ -45,7 +45,7 @@ expired. A paused sweep may be resumed, so watch keeps waiting unless you pass -
 	a.AddJSONFlag(cmd.Flags(), "print events as JSON, one per line")
 	cmd.Flags().DurationVar(&opt.timeout, "timeout", 0, "stop waiting after this time, such as 30m, and exit with code 4 (default: no limit)")
 	cmd.Flags().BoolVar(&opt.exitOnPause, "exit-on-pause", false, "exit with code 1 when the sweep is paused, for example by max_failures, and no trial is running")
-	cmd.Flags().BoolVar(&opt.strict, "strict", false, "exit with code 1 if the sweep ends without any value of an objective or a constrained metric")
+	cmd.Flags().BoolVar(&opt.strict, "strict", false, "exit with code 1 if the sweep ends without any value of a constrained metric")
 	return cmd
 }
 

@@ -88,7 +88,7 @@ parameters: {x: {values: [1, 2]}}
 // have none, and that is said.
 func TestResultsInFiles(t *testing.T) {
 	t.Chdir(t.TempDir()) // the program writes there
-	file := harness.WriteTempFile(t, "files.yaml", "name: files\nmethod: grid\nmetric: {name: score}\n"+
+	file := harness.WriteTempFile(t, "files.yaml", "name: files\nmethod: grid\nmetric: {name: score, goal: minimize}\n"+
 		`command: [sh, -c, 'echo started; sleep 0.3; echo "{\"score\": {\"train\": 9, \"test\": $x}}" > out.json; sleep 0.1']`+"\nparameters: {x: {values: [1, 2]}}\n")
 	home := t.TempDir()
 	harness.RunInProcess(t, "run", file, "--home", home, "--slots", "1").Want(t, 0)
@@ -104,10 +104,10 @@ func TestResultsInFiles(t *testing.T) {
 	if err := os.WriteFile("input", nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	head := "name: fit\nmethod: grid\nmetric: {name: score}\nparameters: {x: {values: [1, 2]}}\n"
+	head := "name: fit\nmethod: grid\nmetric: {name: score, goal: minimize}\nparameters: {x: {values: [1, 2]}}\n"
 	head += "command: [sh, " + script + ", '${x}']\n"
 	file = harness.WriteTempFile(t, "fit.yaml", head)
-	advice := harness.RunInProcess(t, "run", file, "--home", t.TempDir(), "--slots", "2").Want(t, 0).
+	advice := harness.RunInProcess(t, "run", file, "--home", t.TempDir(), "--slots", "2").Want(t, 1).
 		WantStderr(t, "concurrent trials overwrite this file", "outputs: [").Err
 	line := regexp.MustCompile(`outputs: \[.*\]`).FindString(advice)
 	harness.RunInProcess(t, "run", harness.WriteTempFile(t, "fit.yaml", head+line+"\n"), "--home", home, "--slots", "2").Want(t, 0)
@@ -116,10 +116,14 @@ func TestResultsInFiles(t *testing.T) {
 	// A file that has the trial's parameters in its name is its own, unless another trial that runs has them, too.
 	// So is any file among its artifacts.
 	for name, want := range map[string]string{"run-x$x": "x,score\n1,1\n2,2\n", "run-y$y": "x,score\n1,\n2,\n", "$SWATH_ARTIFACT_DIR/run": "x,score\n1,1\n2,2\n", "$out/run": "x,score\n1,1\n2,2\n"} {
-		file := harness.WriteTempFile(t, "own.yaml", "name: own\nmethod: grid\nmetric: {name: score}\n"+
+		file := harness.WriteTempFile(t, "own.yaml", "name: own\nmethod: grid\nmetric: {name: score, goal: minimize}\n"+
 			`command: [sh, -c, 'mkdir -p $out; echo "score: $x" > `+name+`.txt; `+meet("$x")+`']`+"\nparameters: {x: {values: [1, 2]}, y: {value: 7}, out: {value: 'out/${trial}'}}\n")
 		home := t.TempDir()
-		harness.RunInProcess(t, "run", file, "--home", home, "--slots", "2").Want(t, 0)
+		code := 0
+		if name == "run-y$y" { // no trial has a value
+			code = 1
+		}
+		harness.RunInProcess(t, "run", file, "--home", home, "--slots", "2").Want(t, code)
 		harness.RunInProcess(t, "results", "own", "--home", home, "--columns", "x,score", "--sort", "x", "--format", "csv").Want(t, 0).WantStdout(t, want)
 	}
 }

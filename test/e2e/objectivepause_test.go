@@ -53,8 +53,8 @@ func TestThePauseForAMissingObjective(t *testing.T) {
 
 func TestAMisspelledObjectiveGetsOneHint(t *testing.T) {
 	t.Parallel()
-	run, swath := scripted(t, `for e in 1 2 3; do echo "epoch=$e train_loss=0.$e val_loss=0.$1$e"; done`,
-		"command: [sh, t.sh, '${x}']\nmetric: {name: val_los, goal: minimize}\nparameters: {x: {values: [1, 2]}}\n")
+	run, swath := scriptedWithExitCode(t, `for e in 1 2 3; do echo "epoch=$e train_loss=0.$e val_loss=0.$1$e"; done`,
+		"command: [sh, t.sh, '${x}']\nmetric: {name: val_los, goal: minimize}\nparameters: {x: {values: [1, 2]}}\n", 1)
 	for _, o := range []harness.Outcome{run, swath("status", "s")} {
 		hints := 0
 		for line := range strings.Lines(o.Out + o.Err) {

@@ -92,7 +92,7 @@ func TestRunOfAProgramWhoseResultHasNoName(t *testing.T) {
 	if err := os.WriteFile("train.yaml", []byte("program: train.py\nmethod: grid\nmetric: {name: loss, goal: minimize}\n"+rest), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	harness.RunInProcess(t, "run", "train.yaml", "--home", home, "--http", "off").Want(t, 0).
+	harness.RunInProcess(t, "run", "train.yaml", "--home", home, "--http", "off").Want(t, 1).
 		WantStdout(t, "best trial 1   0.04", "metrics: [{name: loss, read: '[# # (# #) {}]'}]")
 }
 

@@ -14,6 +14,11 @@ import (
 // scripted runs a sweep of a shell script, and returns a function that runs further commands in its home.
 func scripted(t *testing.T, script, keys string) (run harness.Outcome, swath func(args ...string) harness.Outcome) {
 	t.Helper()
+	return scriptedWithExitCode(t, script, keys, 0)
+}
+
+func scriptedWithExitCode(t *testing.T, script, keys string, code int) (run harness.Outcome, swath func(args ...string) harness.Outcome) {
+	t.Helper()
 	dir, home := t.TempDir(), t.TempDir()
 	for name, text := range map[string]string{"t.sh": script, "s.yaml": "name: s\nmethod: grid\n" + keys} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(strings.ReplaceAll(text, "t.sh", filepath.Join(dir, "t.sh"))), 0o644); err != nil {
@@ -21,7 +26,7 @@ func scripted(t *testing.T, script, keys string) (run harness.Outcome, swath fun
 		}
 	}
 	swath = func(args ...string) harness.Outcome { return harness.RunInProcess(t, append(args, "--home", home)...) }
-	return swath("run", filepath.Join(dir, "s.yaml"), "--slots", "1").Want(t, 0), swath
+	return swath("run", filepath.Join(dir, "s.yaml"), "--slots", "1").Want(t, code), swath
 }
 
 func TestUnlistedMetrics(t *testing.T) {

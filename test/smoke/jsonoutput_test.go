@@ -64,7 +64,7 @@ func TestQueriesWarnAboutAMissingObjective(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
 	file := harness.WriteTempFile(t, "s.yaml", "name: s\nmethod: grid\nmetric: {name: acc}\ncommand: ['true', '${lr}']\nparameters: {lr: {values: [0.1, 0.2]}}\n")
-	harness.RunInProcess(t, "run", file, "--home", home, "--http", "off").Want(t, 0)
+	harness.RunInProcess(t, "run", file, "--home", home, "--http", "off").Want(t, 1)
 	const warning = "the sweep ended without any value of its objective"
 	for name, want := range map[string]string{"results": `,"warnings":[{`, "series": `{"event":"warning",`, "importance": `{"event":"warning",`} {
 		harness.RunInProcess(t, name, "s", "--json", "--home", home).Want(t, 0).WantStdout(t, want+`"message":"`+warning)

@@ -82,7 +82,7 @@ func TestCorrectedObjectiveGetsAFullyTrainedWinnerOrANewSweep(t *testing.T) {
 			t.Run(string(method)+" "+c.name, func(t *testing.T) {
 				t.Parallel()
 				s := newMistypedSweep(t, method, c.evaluationInterval)
-				first := s.swath("run", s.file, "--strict").Want(t, 1)
+				first := s.swath("run", s.file).Want(t, 1)
 				if isPaused := strings.Contains(first.Err, "paused: each of its first 3 trials finished without a value of the objective valid_error"); isPaused == recovers {
 					t.Fatalf("paused is %t:\n%s", isPaused, first.Transcript())
 				}
@@ -93,21 +93,22 @@ func TestCorrectedObjectiveGetsAFullyTrainedWinnerOrANewSweep(t *testing.T) {
 					first.WantStdout(t, "s: 3 trials: 3 finished").WantStderr(t, "but reported val_loss")
 				}
 				if c.resumes && !recovers {
-					s.swath("resume", "s").Want(t, 0).WantStdout(t, "s: 16 trials: 16 finished")
+					s.swath("resume", "s").Want(t, 1).WantStdout(t, "s: 16 trials: 16 finished")
 				}
 
 				s.replace("valid_error", "val_loss")
 				if c.wantNewSweep {
 					s.swath("edit", "s", s.file, "--yes").Want(t, 2).WantStderr(t, "cannot change, because")
 				}
-				second := s.swath("run", s.file).Want(t, 0)
+				second := s.swath("run", s.file)
 				if isNew := strings.Contains(second.Err, "starting a new sweep, s-2"); isNew != c.wantNewSweep {
 					t.Fatalf("a new sweep is %t:\n%s", isNew, second.Transcript())
 				}
 				if c.wantNewSweep && c.evaluationInterval > 1 {
-					second.WantStderr(t, "first 3 trials finished without a value of the objective val_loss", "the lowest rung may end")
+					second.Want(t, 1).WantStderr(t, "first 3 trials finished without a value of the objective val_loss", "the lowest rung may end")
 					return
 				}
+				second.Want(t, 0)
 				if status := s.swath("status", s.file).Want(t, 0); strings.Contains(status.Out, "objective valid_error") {
 					t.Errorf("the old name still has a warning:\n%s", status.Out)
 				}
@@ -122,8 +123,8 @@ func TestSearchThatGotItsResultsTooLateHasAWarning(t *testing.T) {
 	t.Parallel()
 	const warning = "had no results to learn from during 16 of its 16 finished trials"
 	s := newMistypedSweep(t, spec.ASHA, 1)
-	s.swath("run", s.file).Want(t, 0)
-	if o := s.swath("resume", "s").Want(t, 0); strings.Contains(o.Err, warning) {
+	s.swath("run", s.file).Want(t, 1)
+	if o := s.swath("resume", "s").Want(t, 1); strings.Contains(o.Err, warning) {
 		t.Errorf("a sweep without a winner warns about its winner:\n%s", o.Err)
 	}
 	s.replace("budget:", "metrics: [{name: valid_error, read: 'val_loss {}'}]\nbudget:")
@@ -146,7 +147,7 @@ metric: {name: val_acc, goal: maximize}
 command: [sh, -c, 'echo "{\"eval_accuracy\": $0}" > "$1/eval_results.json"', '${lr}', '${artifacts}']
 parameters: {lr: {min: 0.0, max: 1.0}}
 `)}
-		s.swath("run", s.file).Want(t, 0)
+		s.swath("run", s.file).Want(t, 1)
 		s.replace("val_acc", "eval_accuracy")
 		const reason = "finds no value of eval_accuracy"
 		s.swath("edit", "s", s.file, "--yes").Want(t, 2).WantStderr(t, reason)
@@ -158,9 +159,9 @@ func TestSecondTypoDoesNotRepeatARandomSearch(t *testing.T) {
 	testutil.Slow(t)
 	t.Parallel()
 	s := newMistypedSweep(t, spec.Random, 1)
-	s.swath("run", s.file).Want(t, 0)
+	s.swath("run", s.file).Want(t, 1)
 	s.replace("valid_error", "val_los")
-	s.swath("run", s.file).Want(t, 0).WantStderr(t, "none runs again")
+	s.swath("run", s.file).Want(t, 1).WantStderr(t, "none runs again")
 	s.replace("name: val_los", "name: val_loss")
 	s.swath("run", s.file).Want(t, 0).WantStderr(t, "none runs again")
 	s.swath("best", "s").Want(t, 0).WantStdout(t, "epochs: 27")
@@ -169,7 +170,7 @@ func TestSecondTypoDoesNotRepeatARandomSearch(t *testing.T) {
 func TestPauseAsksForNoCorrectionThatIsDone(t *testing.T) {
 	t.Parallel()
 	s := newMistypedSweep(t, spec.TPE, 1)
-	s.swath("run", s.file).Want(t, 0)
+	s.swath("run", s.file).Want(t, 1)
 	s.replace("valid_error", "val_loss")
 	s.swath("edit", "s", s.file, "--yes").Want(t, 0).WantStdout(t, "stays paused")
 	if o := s.swath("status", "s").Want(t, 0).WantStdout(t, "until their output was read again"); strings.Contains(o.Out, "valid_error") {

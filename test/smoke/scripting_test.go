@@ -37,8 +37,8 @@ func TestMissingObjectiveIsReportedInEveryFormat(t *testing.T) {
 	const warning = "the sweep ended without any value of its objective"
 	home := t.TempDir()
 	do := func(args ...string) harness.Outcome { return harness.RunInProcess(t, append(args, "--home", home)...) }
-	file := harness.WriteTempFile(t, "s.yaml", "name: s\nmethod: grid\nmetric: {name: acuracy}\ncommand: [echo, 'score=${x}']\nparameters: {x: {values: [1, 2]}}\n")
-	events := jsonLines(t, do("run", file, "--json", "--http", "off").Want(t, 0))
+	file := harness.WriteTempFile(t, "s.yaml", "name: s\nmethod: grid\nmetric: {name: acuracy, goal: minimize}\ncommand: [echo, 'score=${x}']\nparameters: {x: {values: [1, 2]}}\n")
+	events := jsonLines(t, do("run", file, "--json", "--http", "off").Want(t, 1))
 	if !slices.ContainsFunc(events, func(e jsonLine) bool {
 		return e.Event == "warning" && e.Name == "s" && strings.Contains(e.Message, warning)
 	}) {
@@ -50,11 +50,10 @@ func TestMissingObjectiveIsReportedInEveryFormat(t *testing.T) {
 		}
 	}
 	do("status", "s").Want(t, 0).WantStderr(t, "warning: "+warning)
-	if o := do("watch", "s").Want(t, 0); strings.Count(o.Err, warning) != 1 || strings.Count(o.Err, "warning: trial ") != 1 {
+	if o := do("watch", "s").Want(t, 1); strings.Count(o.Err, warning) != 1 || strings.Count(o.Err, "warning: trial ") != 1 {
 		t.Errorf("want each warning once:\n%s", o.Err)
 	}
-	do("watch", "s", "--strict").Want(t, 1)
-	do("run", file, "--strict", "--http", "off").Want(t, 1).WantStderr(t, "warning: "+warning)
+	do("run", file, "--http", "off").Want(t, 1).WantStderr(t, "warning: "+warning)
 }
 
 func TestWaitingForASweepThatCannotRun(t *testing.T) {
