@@ -31,13 +31,14 @@ type Job struct {
 	Choose func(context.Context, *home.Client) (Target, error)
 	// Begin submits the sweep, or makes trials of it run again. After that, gpuNote describes the GPUs that trials use.
 	// Begin reports whether there are trials to wait for.
-	Begin        func(ctx context.Context, cl *home.Client, t Target, gpuNote func() (text string, isWarning bool)) (hasTrials bool, err error)
-	AsJSON       bool
-	Strict       bool            // see progress.Options
-	WholeFile    bool            // the job runs the trials of the file, and not only some that the user chose
-	target       *Target         // set once the job has begun
-	dashboardURL string          // the address of the sweep's dashboard page, for JSON events
-	workerReady  <-chan struct{} // see progress.Options
+	Begin         func(ctx context.Context, cl *home.Client, t Target, gpuNote func() (text string, isWarning bool)) (hasTrials bool, err error)
+	AsJSON        bool
+	Strict        bool            // see progress.Options
+	WholeFile     bool            // the job runs the trials of the file, and not only some that the user chose
+	firstOwnTrial int64           // see progress.Options
+	target        *Target         // set once the job has begun
+	dashboardURL  string          // the address of the sweep's dashboard page, for JSON events
+	workerReady   <-chan struct{} // see progress.Options
 }
 
 // AddFlags adds the flags of commands that may run trials on this machine.
@@ -312,7 +313,7 @@ func (a *Runner) followToEnd(ctx context.Context, cl *home.Client, j *Job) error
 	isLongLived := a.Config.IsLongLivedCoordinator(cl)
 	err := a.progress.Follow(ctx, cl, string(j.target.ID), j.File, progress.Options{
 		AsJSON: j.AsJSON, Strict: j.Strict, DashboardURL: j.dashboardURL, ExitOnPause: true, WorkerReady: j.workerReady, Reconnects: cl.OverSSH(),
-		RunsSweep: true, StopsSweep: !isLongLived,
+		RunsSweep: true, StopsSweep: !isLongLived, FirstOwnTrial: j.firstOwnTrial,
 	})
 	isDetached := isLongLived && (errors.Is(err, app.ErrInterrupted) || console.IsBrokenPipe(err))
 	switch {
@@ -384,9 +385,21 @@ func (a *Runner) reportUnfinishedSweeps(cl *home.Client, s *home.Server, id swee
 	}
 }
 
+// A SweepRequest changes a sweep, and returns its new status.
+type SweepRequest func(context.Context, *home.Client) (*sweeps.SweepStatus, error)
+
 // ApplyAndRun applies request to a sweep through its coordinator. If no coordinator runs on the home, this process applies it,
 // and works on the sweep until it has ended.
-func (a *Runner) ApplyAndRun(ctx context.Context, sweep string, asJSON bool, request func(context.Context, *home.Client) (*sweeps.SweepStatus, error)) error {
+func (a *Runner) ApplyAndRun(ctx context.Context, sweep string, asJSON bool, request SweepRequest) error {
+	return a.applyAndRun(ctx, sweep, asJSON, false, request)
+}
+
+// AddAndRun is [Runner.ApplyAndRun] for a request that adds trials. Only these trials decide whether the results are a failure.
+func (a *Runner) AddAndRun(ctx context.Context, sweep string, asJSON bool, request SweepRequest) error {
+	return a.applyAndRun(ctx, sweep, asJSON, true, request)
+}
+
+func (a *Runner) applyAndRun(ctx context.Context, sweep string, asJSON, addsTrials bool, request SweepRequest) error {
 	cl, err := a.Config.Connect(ctx, home.ToWork, sweep)
 	if err != nil {
 		return err
@@ -414,8 +427,12 @@ func (a *Runner) ApplyAndRun(ctx context.Context, sweep string, asJSON bool, req
 		return err
 	}
 	cl.Close()
+	firstOwnTrial := int64(0)
+	if addsTrials {
+		firstOwnTrial = st.Next
+	}
 	return a.RunJob(ctx, &Job{
-		File: f, AsJSON: asJSON,
+		File: f, AsJSON: asJSON, firstOwnTrial: firstOwnTrial,
 		Choose: func(context.Context, *home.Client) (Target, error) {
 			return Target{ID: st.ID, Name: st.Name, Resumed: true}, nil
 		},

@@ -23,6 +23,8 @@ type Options struct {
 	DashboardURL string // the address of the sweep's dashboard page, for the first JSON event
 	// Strict makes it a failure if the sweep ends or pauses without any value of a constrained metric, or of a goal that does not rank it.
 	Strict bool
+	// FirstOwnTrial is the index of the first trial that the command has added. The earlier ones do not affect the exit code.
+	FirstOwnTrial int64
 	// RunsSweep says that the command does more than watch, so it writes a chosen objective to the user's file.
 	RunsSweep bool
 	// ExitOnPause ends the command when the sweep is paused and none of its trials is running.
@@ -128,6 +130,7 @@ func (e *sweepOutcome) isFailure(file *spec.Spec, opt Options) bool {
 	hasResult := false
 	for i := range e.rows {
 		switch r := &e.rows[i]; {
+		case r.Index < opt.FirstOwnTrial:
 		case r.State == sweeps.TrialFailed:
 			return true
 		case r.State == sweeps.TrialFinished && !hasResult:

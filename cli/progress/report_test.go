@@ -49,6 +49,9 @@ func TestExitCodeOfAnOutcome(t *testing.T) {
 		{"a paused run", sweeps.SweepPaused, []results.Row{good}, nil, Options{ExitOnPause: true}, false},
 		{"paused without a value", sweeps.SweepPaused, []results.Row{empty}, []string{"loss"}, Options{ExitOnPause: true}, true},
 		{"a paused watch", sweeps.SweepPaused, []results.Row{good}, nil, Options{ExitOnPause: true, FailOnPause: true}, true},
+		{"extended after a failure", sweeps.SweepFinished, []results.Row{failed, good, good}, nil, Options{FirstOwnTrial: 2}, false},
+		{"an added trial failed", sweeps.SweepFinished, []results.Row{good, good, failed}, nil, Options{FirstOwnTrial: 1}, true},
+		{"no added trial has a value", sweeps.SweepFinished, []results.Row{good, empty}, nil, Options{FirstOwnTrial: 1}, true},
 	} {
 		for i := range c.rows {
 			c.rows[i].Index = int64(i)
