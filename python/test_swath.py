@@ -223,6 +223,14 @@ class Run(InDirectory):
             subprocess.run(remove, check=True, capture_output=True)
             self.assertEqual(left, saved(), f"after the removal of {sweep}")
 
+    def test_only_a_bare_result_is_minimized_without_a_goal(self):
+        with contextlib.redirect_stderr(io.StringIO()) as notes:
+            s = swath.run(lambda x: x, {"x": [1, 2]}, home=self.home)
+        self.assertIn('minimizing value; if higher is better, pass goal="maximize"', notes.getvalue().splitlines()[0])
+        self.assertEqual({"x": 1}, s.best.params)
+        with self.assertRaisesRegex(swath.Error, 'spearman has no goal(.|\n)*goal="maximize".*goal="minimize"'):
+            swath.run(lambda x: x, {"x": [1, 2]}, metric="spearman", home=self.home)
+
     def test_what_a_function_returns(self):
         returned = {"{'value': lr, 'model': object()}": {"lr": 1}, "numpy.ones(1) * lr": {"lr": 1}, "None": None}
         if not importlib.util.find_spec("numpy"):

@@ -3,6 +3,9 @@ package sweeps
 import (
 	"maps"
 	"slices"
+	"strings"
+
+	"swath/internal/datasplit"
 )
 
 // MaxTrialsForObjective is how many finished trials may lack a likely objective before swath stops looking.
@@ -16,6 +19,8 @@ type ObjectiveChoice struct {
 	Trial *Trial
 	// Printed are the metrics of that trial, and Likely the [LikelyObjectives] among them.
 	Printed, Likely []string
+	// Undirected are the held-out scores whose goal is unknown, if the likely metrics are not held out. The user must choose then.
+	Undirected []string
 	// AwaitsFirstTrial says that the choice is put off until trial 0 has ended.
 	AwaitsFirstTrial bool
 }
@@ -41,10 +46,33 @@ func ChooseObjective(trials func(visit func(*Trial) bool) error, isSearch bool) 
 	if err != nil || c.Trial == nil {
 		return ObjectiveChoice{}, err
 	}
+	if !slices.ContainsFunc(c.Likely, isHeldOutMetric) {
+		c.Undirected = slices.DeleteFunc(slices.Clone(c.Printed), func(name string) bool {
+			return !isHeldOutMetric(name) || IsSpeedMetric(name) || isCountOrSetting(name, c.Trial.Metrics[name].Last)
+		})
+	}
 	// A search cannot change its objective later, and a trial that ends early may have given up before its validation.
 	c.AwaitsFirstTrial = isSearch && isFirstRunning && !slices.ContainsFunc(c.Likely, IsValidationMetric)
-	if !c.AwaitsFirstTrial {
+	if !c.AwaitsFirstTrial && len(c.Undirected) == 0 {
 		c.Objective = LikelyObjective(c.Printed)
 	}
 	return c, nil
+}
+
+// isHeldOutMetric reports whether a metric's name says that it was measured on validation or test data.
+func isHeldOutMetric(metric string) bool {
+	return slices.ContainsFunc(metricNameWords(metric), func(word string) bool { return splitPriority[datasplit.Of(word)] > 0 })
+}
+
+var countWords = strings.Fields(`n num count size step steps epoch epochs iter iters iteration iterations samples examples images items rows
+	tokens batches episodes len length lengths`)
+
+// isCountOrSetting reports whether a metric with the label of a data split is no score, such as val_samples=500, val=500 or val_ratio=0.1.
+func isCountOrSetting(name string, value float64) bool {
+	words := strings.Split(NameWithoutSplit(name), "_")
+	last := words[len(words)-1]
+	isWhole := value > 1 && value == float64(int64(value))
+	isCount := slices.Contains(countWords, last) || words[0] == "n" || words[0] == "num"
+	isSetting := !slices.ContainsFunc(words, func(word string) bool { return !slices.Contains(settingWords, word) })
+	return isCount || isSetting || (isWhole && slices.Contains([]string{"", "set", "data", "dataset", "total", "correct"}, last))
 }

@@ -13,7 +13,9 @@ func TestNamesOfMetricsTellTheirGoal(t *testing.T) {
 		"loss": sweeps.Minimize, "accuracy_loss": sweeps.Minimize, "test.rmse": sweeps.Minimize,
 		"mAP": sweeps.Maximize, "val_mIoU": sweeps.Maximize, "valMIoU": sweeps.Maximize, "meanIoU": sweeps.Maximize, "nDCG@10": sweeps.Maximize,
 		"metrics/mAP50-95(B)": sweeps.Maximize, "BinaryF1Score": sweeps.Maximize, "AUCScore": sweeps.Maximize,
-		"loss_IoU": sweeps.Minimize, "BCELoss": sweeps.Minimize, "Top1Error": sweeps.Minimize, "GIoU": "", "m_ap": "", "heatmap": "",
+		"BCELoss": sweeps.Minimize, "Top1Error": sweeps.Minimize, "GIoU": "", "m_ap": "", "heatmap": "",
+		"BCEDice": "", "val_DiceCE": "", "loss_IoU": "", "mse_ssim": "", "acc_at_best_loss": "", "ce": "",
+		"val_dice_loss": sweeps.Minimize, "DiceCELoss": sweeps.Minimize, "val_bce": sweeps.Minimize, "l1_loss": sweeps.Minimize,
 		"score": "", "accumulated": "", "epoch": "", "": "",
 	} {
 		if got := sweeps.InferGoal(name); got != want {

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-
-	"swath/internal/datasplit"
 )
 
 // MetricKind says how a recorded number is displayed. It is partly a guess, so it never affects a result, and a query can name any kind.
@@ -120,7 +118,7 @@ func IsSpeedMetric(metric string) bool {
 	if strings.HasSuffix(metric, "/s") || isSpeed(last) {
 		return true
 	}
-	return slices.ContainsFunc(words, isSpeed) && InferGoal(metric) == ""
+	return slices.ContainsFunc(words, isSpeed) && !NamesScore(metric)
 }
 
 // isTestScore reports whether a metric's name is that of a score on the test data.
@@ -139,10 +137,10 @@ func MetricRelevance(metric string) (rank int) {
 		rank = 6
 	case strings.HasPrefix(metric, FinalPrefix):
 		rank = 4
-	case slices.ContainsFunc(metricNameWords(metric), func(word string) bool { return splitPriority[datasplit.Of(word)] > 0 }):
+	case isHeldOutMetric(metric):
 		rank = 2
 	}
-	if InferGoal(metric) != "" {
+	if NamesScore(metric) {
 		rank++
 	}
 	return rank

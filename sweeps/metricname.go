@@ -47,14 +47,14 @@ func ClassifyName(name string) NameEvidence {
 	}
 	isSplit := func(word string) bool { return datasplit.Of(word) != datasplit.None }
 	last := words[len(words)-1]
-	quantity := InferGoal(name) != "" || has(measuredWords)
+	quantity := NamesScore(name) || has(measuredWords)
 	onSplit := slices.ContainsFunc(words, isSplit)
 	summary := has(summaryWords) || last == "max" || last == "min"
 	switch section, _, isPath := strings.Cut(name, "/"); {
 	case isPath && isSplit(section), // loggers have such sections, and config files do not
 		slices.Contains(words, "per") && last == "second", // samples_per_second
 		name == "global_step", words[0] == "best" && (last == "epoch" || last == "step"),
-		onSplit && InferGoal(last) != "" && !has([]string{"target", "lambda", "use"}): // val_batch_loss
+		onSplit && NamesScore(last) && !has([]string{"target", "lambda", "use"}): // val_batch_loss
 		return NamesMetric
 	case has(settingWords), !onSplit && (words[0] == "max" || words[0] == "min"), last == "rate" && !has([]string{"error", "err"}):
 		return NamesSetting

@@ -41,7 +41,7 @@ func LikelyName(metric string, names []string) string {
 	letters := func(name string) []rune {
 		return slices.DeleteFunc(slices.Sorted(slices.Values([]rune(strings.ToLower(name)))), func(r rune) bool { return !unicode.IsLetter(r) })
 	}
-	isAnotherScore := len(closest) == len(metric) && InferGoal(metric) != "" && !slices.Equal(letters(metric), letters(closest))
+	isAnotherScore := len(closest) == len(metric) && NamesScore(metric) && !slices.Equal(letters(metric), letters(closest))
 	if isTie || isAnotherScore {
 		return ""
 	}

@@ -86,6 +86,9 @@ func (a *commands) plan(ctx context.Context, file string, opt planOptions) error
 		return err
 	}
 	a.warnOfErrors(f.Spec.SubmitErrors)
+	if err := f.Spec.CheckGoal(); err != nil {
+		return err
+	}
 
 	if !opt.hasLimit {
 		opt.limit = math.MaxInt64

@@ -121,8 +121,8 @@ func (a *commands) run(ctx context.Context, file string, opt runOptions) error {
 		File: f, AsJSON: a.JSON, Strict: opt.strict, WholeFile: true,
 		Choose: func(ctx context.Context, cl *home.Client) (localrun.Target, error) {
 			target, err := a.local.ChooseTarget(ctx, cl, request, f)
-			if err == nil && !target.Resumed && !opt.file.NoCheck {
-				err = f.CheckOtherObjectives()
+			if err == nil && !target.Resumed {
+				err = f.CheckNewSweep(opt.file.NoCheck)
 			}
 			return target, err
 		},

@@ -515,3 +515,13 @@ func TestSubmitInfersTheGoalLikeTheCommandLine(t *testing.T) {
 		t.Errorf("the stored sweep file does not maximize:\n%s", stored)
 	}
 }
+
+func TestSubmitRefusesAnUnknownGoal(t *testing.T) {
+	t.Parallel()
+	addr, _ := serve(t, storetest.NewMem())
+	source := "program: train.py\nmethod: grid\nmetric: {name: spearman}\nparameters: {lr: {values: [1, 2]}}\n"
+	_, err := pb.NewSweepServiceClient(dial(t, addr)).Submit(t.Context(), &pb.SubmitRequest{Id: "s1", File: "sweep.yaml", Source: []byte(source)})
+	if err == nil || !strings.Contains(err.Error(), "spearman has no goal") {
+		t.Errorf("the submission gives %v, want a refusal", err)
+	}
+}

@@ -132,6 +132,9 @@ func (s *Server) handlePlan(w http.ResponseWriter, r *http.Request, c *coordinat
 	if err == nil && len(file.SubmitErrors) > 0 {
 		err = cmp.Or(prepareErr, error(file.SubmitErrors)) // a command line that could not be rewritten has both
 	}
+	if err == nil {
+		err = file.CheckGoal()
+	}
 	if err != nil {
 		out.Mistakes = toFileErrors(err)
 		return writeJSON(w, out)
@@ -201,11 +204,6 @@ func (s *Server) handleSubmit(w http.ResponseWriter, r *http.Request, c *coordin
 			_ = undoBackup() // the submission's error says more
 		}
 		return err
-	}
-	if file, err := spec.Parse(st.Source, st.File); err == nil {
-		for _, note := range file.SubmissionNotes() {
-			found.Notes = append(found.Notes, note.String())
-		}
 	}
 	return writeJSON(w, struct {
 		sweepSummary

@@ -20,7 +20,6 @@ func (d *decoder) decodeMetric(n *yaml.Node, isAdaptive bool) (o sweeps.Objectiv
 	at = positionOf(n)
 	if n.Kind == yaml.ScalarNode && !isAdaptive {
 		o.Name, _ = d.decodeNonEmptyString(n, "metric")
-		d.warnf(n, "metric has no goal, and is minimized; hint: write metric: {name: %s, goal: %s}", formatInline(n), cmp.Or(d.foreignGoal, defaultGoal(n.Value)))
 		return o, targetValue, at
 	}
 	if n.Kind == yaml.SequenceNode && !isAdaptive {
@@ -28,7 +27,11 @@ func (d *decoder) decodeMetric(n *yaml.Node, isAdaptive bool) (o sweeps.Objectiv
 		return o, targetValue, at
 	}
 	if n.Kind == yaml.ScalarNode {
-		d.errorf(n, "metric must have a name and a goal; hint: write metric: {name: %s, goal: %s}", formatInline(n), cmp.Or(d.foreignGoal, defaultGoal(n.Value)))
+		hint := GoalChoices(n.Value)
+		if goal := cmp.Or(d.foreignGoal, sweeps.InferGoal(n.Value)); goal != "" {
+			hint = fmt.Sprintf("write metric: {name: %s, goal: %s}", formatInline(n), goal)
+		}
+		d.errorf(n, "metric must have a name and a goal; hint: %s", hint)
 		return o, targetValue, at
 	}
 	entries, ok := d.decodeMapping(n, "metric")
@@ -141,12 +144,10 @@ func (d *decoder) decodeGoal(n *yaml.Node) sweeps.Goal {
 	if !ok {
 		return sweeps.Minimize
 	}
-	g, err := sweeps.ParseGoal(strings.ToLower(name))
-	if err == nil {
-		return g
+	g := cmp.Or(nearestGoal(name), sweeps.Minimize)
+	if !strings.EqualFold(name, string(g)) {
+		d.warnf(n, "goal %q is read as %s; hint: write minimize or maximize", shorten(name), g)
 	}
-	g = cmp.Or(sweeps.Goal(suggest.Nearest(name, []string{"minimize", "maximize"})), sweeps.Minimize)
-	d.warnf(n, "goal %q is read as %s; hint: write minimize or maximize", shorten(name), g)
 	return g
 }
 

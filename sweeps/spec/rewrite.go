@@ -77,8 +77,8 @@ func HasEmptyMetricKey(source []byte) bool {
 	return ok && isNull(metric)
 }
 
-// WithInferredGoal returns a sweep file with the goal that its objective has by its name, if the file does not say the goal and a file without one
-// minimizes the wrong metric. Else it returns the file as it is. It is for new sweeps: those that have begun keep their goal.
+// WithInferredGoal returns a sweep file with the goal that its objective has under metrics or by its name, if the key metric does not say the goal
+// and would minimize the wrong metric. Else it returns the file as it is. It is for new sweeps: those that have begun keep their goal.
 func WithInferredGoal(source []byte) []byte {
 	metric := topLevelValues(source)["metric"]
 	if metric == nil {
@@ -88,7 +88,18 @@ func WithInferredGoal(source []byte) []byte {
 	if metric.Kind == yaml.MappingNode {
 		name = mappingValue(metric, "name")
 	}
-	if name == nil || name.Kind != yaml.ScalarNode || hasGoal(metric) || sweeps.InferGoal(name.Value) != sweeps.Maximize {
+	if name == nil || name.Kind != yaml.ScalarNode || hasGoal(metric) {
+		return source
+	}
+	goal := sweeps.InferGoal(name.Value)
+	if listed := topLevelValues(source)["metrics"]; listed != nil && listed.Kind == yaml.SequenceNode {
+		for _, rule := range itemsOf(listed) {
+			if n := mappingValue(rule, "name"); n != nil && n.Value == name.Value && hasGoal(rule) {
+				goal = nearestGoal(mappingValue(rule, "goal").Value)
+			}
+		}
+	}
+	if goal != sweeps.Maximize {
 		return source
 	}
 	return WithObjective(source, sweeps.Objective{Name: name.Value, Goal: sweeps.Maximize})

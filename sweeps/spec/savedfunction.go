@@ -15,8 +15,11 @@ import (
 // command line.
 func (s *Spec) runsFunction() bool {
 	name := path.Base(strings.ReplaceAll(s.Program, `\`, "/")) // it may have been submitted from Windows
-	return name == "trial.py" && len(s.Command) == 2 && bytes.HasPrefix(s.source, []byte(`{"name": `))
+	return name == "trial.py" && len(s.Command) == 2 && s.isPythonCall()
 }
+
+// isPythonCall reports whether the Python package wrote the file.
+func (s *Spec) isPythonCall() bool { return bytes.HasPrefix(s.source, []byte(`{"name": `)) }
 
 // IsOptunaStudy reports whether swath.optimize wrote the file. Its warm_start has the earlier trials of an Optuna study. They are
 // results of that study, whatever ran them, and repeating one would add it to the study twice.

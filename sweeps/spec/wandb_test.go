@@ -23,7 +23,7 @@ func TestOddFilesOfWandb(t *testing.T) {
 		{"shared values", "common: &rates [1, 2]\n" + plain + "x-more: {a: 1}\n", ""},
 		{"a job of Launch", plain + "job: team/project/job-train:v0\n", "job has no effect"},
 		{"a scheduler", plain + "scheduler: {num_workers: 8}\n", "scheduler has no effect"},
-		{"a metric's name alone", strings.Replace(plain, "{name: loss, goal: minimize}", "loss", 1), "is minimized"},
+		{"a metric's name alone", strings.Replace(plain, "{name: loss, goal: minimize}", "loss", 1), ""},
 		{"a goal alone", strings.Replace(plain, "name: loss, ", "", 1), "has no objective"},
 		{"an odd goal", strings.Replace(plain, "minimize", `"hello world"`, 1), "read as minimize"},
 		{"an odd key of the metric", strings.Replace(plain, "name: loss", "name: loss, unit: nats", 1), "metric.unit has no effect"},

@@ -20,7 +20,7 @@ func TestFirstProcessLeavesNoZombies(t *testing.T) {
 		t.Fatal(err)
 	}
 	file := harness.WriteTempFile(t, "c.yaml", `method: grid
-metric: {name: left}
+metric: {name: left, goal: minimize}
 parameters: {x: {value: 1}}
 command: [sh, -c, 'ln -s `+sleep+` swathorphan; for i in 1 2 3; do (./swathorphan 0.1 &); done; sleep 0.5; echo "left=$(cat /proc/[0-9]*/stat 2>/dev/null | grep -c "(swathorphan) Z")"']
 `)

@@ -96,7 +96,7 @@ func TestLightningInSlurmJobs(t *testing.T) {
 	}
 	write(bin, "nvidia-smi", twoGPUs)
 	write(dir, "train.py", countsSamples)
-	const sweep = "program: train.py\nmethod: grid\nmetric: {name: samples}\nretries: 0\ntimeout: 3m\nparameters: {x: {value: 1}}\n"
+	const sweep = "program: train.py\nmethod: grid\nmetric: {name: samples, goal: minimize}\nretries: 0\ntimeout: 3m\nparameters: {x: {value: 1}}\n"
 	sawAll := func(name, home string) {
 		t.Helper()
 		o := harness.RunInProcess(t, "results", name, "--home", home, "--columns", "state,samples", "--format", "csv").Want(t, 0)

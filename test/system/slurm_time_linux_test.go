@@ -26,7 +26,7 @@ echo "minutes=$minutes"`
 			t.Parallel()
 			home := t.TempDir()
 			harness.StartCoordinator(t, home, "--http", "off")
-			file := fmt.Sprintf("method: grid\nmetric: {name: minutes}\nparameters: {x: {value: 1}}\ncommand: [sh, -c, %q]\n%s\n", script, c.keys)
+			file := fmt.Sprintf("method: grid\nmetric: {name: minutes, goal: minimize}\nparameters: {x: {value: 1}}\ncommand: [sh, -c, %q]\n%s\n", script, c.keys)
 			harness.RunInProcess(t, "submit", harness.WriteTempFile(t, "s.yaml", file), "--home", home).Want(t, 0)
 			l := harness.Slurm{T: t, Env: s.Env}.Launch("--home", home, "--", "--partition=brief")
 			harness.RunInProcess(t, "watch", "s", "--home", home).Want(t, 0).WantStdout(t, "1 finished")

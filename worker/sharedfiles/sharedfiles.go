@@ -165,7 +165,7 @@ func (t *Trial) End() {
 
 // RecordValue records the latest value of a metric, if it is a score. The first trials of a sweep may not know which one is the objective.
 func (t *Trial) RecordValue(metric string, value float64, isObjective bool) {
-	if t == nil || (!isObjective && sweeps.InferGoal(metric) == "") {
+	if t == nil || (!isObjective && !sweeps.NamesScore(metric)) {
 		return
 	}
 	t.watcher.mu.Lock()
