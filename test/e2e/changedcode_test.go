@@ -146,8 +146,9 @@ func TestAddedTrialsWithoutAResultKeepTheirModels(t *testing.T) {
 	t.Parallel()
 	p := newEditedProject(t, `echo $1 >$SWATH_CHECKPOINT_DIR/model; [ $1 -le 3 ] || exit 0`, "")
 	p.swath("run", p.file)
-	p.swath("extend", "s/best", "x=4", "--fresh")
-	p.swath("extend", "s/best", "x=5", "--fresh")
+	for _, change := range []string{"x=4", "x=5"} {
+		harness.RunInProcess(t, "extend", "s/best", change, "--fresh", "--home", p.home).Want(t, 1)
+	}
 	p.swath("rerun", "s/3")
 	for trial, want := range map[string]string{"s/best": "1\n", "s/3": "4\n", "s/4": "5\n"} {
 		out := t.TempDir()

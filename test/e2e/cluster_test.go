@@ -186,7 +186,7 @@ func TestCancelStopsTheTrials(t *testing.T) {
 	g.AwaitAttempts(2)
 	watcher := harness.Start(t, "watch", "cancelled", "--coordinator", addr)
 	harness.RunInProcess(t, "cancel", "cancelled", "--coordinator", addr).Want(t, 0).WantStdout(t, "cancelled is cancelling")
-	watcher.Wait().Want(t, 0).WantStdout(t, " cancelled")
+	watcher.Wait().Want(t, 1).WantStdout(t, " cancelled") // no trial has finished
 	g.AwaitProcessesGone()
 	harness.RunInProcess(t, "cancel", "cancelled", "--coordinator", addr).Want(t, 0).WantStdout(t, "cancelled is cancelled")
 	harness.RunInProcess(t, "status", "cancelled", "--coordinator", addr).Want(t, 0).WantStdout(t, "cancelled", "0 running")

@@ -50,7 +50,7 @@ func TestAnOldFailureIsOnlyCounted(t *testing.T) {
 	t.Parallel()
 	sh := newCornerProject(t, "2, 3, 4, 9")
 	sh.run("swath run sweep.yaml").Want(t, 1).WantStdout(t, "too wide").WantStderr(t, "--failed")
-	o := sh.run("swath extend s/2 x=5 --fresh").Want(t, 1).WantStdout(t, "1 failed").WantStderr(t, "checks the ranking")
+	o := sh.run("swath extend s/2 x=5 --fresh").Want(t, 0).WantStdout(t, "1 failed").WantStderr(t, "checks the ranking")
 	if strings.Contains(o.Out+o.Err, "too wide") {
 		t.Errorf("the old error is printed again:\n%s", o.Transcript())
 	}
