@@ -25,6 +25,7 @@ func everyField[T any](t *testing.T, send func(*T) (T, error), opts ...cmp.Optio
 	}
 	// Only the coordinator averages values and converts units.
 	opts = append(opts, cmpopts.IgnoreFields(sweeps.MetricRule{}, "Window", "Unit"))
+	opts = append(opts, cmpopts.IgnoreFields(sweeps.Outcome{}, "Overtrained", "Beaten")) // the coordinator sets them
 	if diff := cmp.Diff(*want, got, opts...); diff != "" {
 		t.Errorf("a %T changes on the wire (-sent +received):\n%s", got, diff)
 	}
@@ -81,7 +82,7 @@ func TestEveryFieldOfRecords(t *testing.T) {
 			return sweeps.Sweep{}, err
 		}
 		return *got, nil
-	}, cmpopts.IgnoreFields(sweeps.Sweep{}, "TargetReached", "MetricSource", "CountedLines", "PrintedResults", "Reread", "Yielding", "StoppingTrials", "ContinuedByDefault", "FilesVary"),
+	}, cmpopts.IgnoreFields(sweeps.Sweep{}, "TargetReached", "ResumesPromotions", "MetricSource", "CountedLines", "PrintedResults", "Reread", "Yielding", "StoppingTrials", "ContinuedByDefault", "FilesVary"),
 		cmpopts.IgnoreFields(sweeps.Sweep{}, "Warnings", "GPUFaults", "SetAside", "Reading"), // they are sent as sentences
 		cmpopts.IgnoreFields(sweeps.Sweep{}, "PreparedWorkers", "Recovery", "AwaitsSearchResult", "TrialsWithoutObjective", "EarlierRunTime", "ClosedBySoftLimit", "HadSoftLimit",
 			"AddedByUser", "Cancellation"), // only the coordinator reads them
