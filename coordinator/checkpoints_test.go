@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -20,6 +21,9 @@ import (
 func content(name string, size int) []byte {
 	return append([]byte(name), make([]byte, size-len(name))...)
 }
+
+// unscored is the value of a checkpoint that is only a resume point, and never a trial's best epoch.
+var unscored = math.NaN()
 
 // save uploads a checkpoint, and returns why that did not come to its end.
 func (w *world) save(worker sweeps.WorkerID, ref sweeps.AttemptRef, step int64, data []byte, value float64) error {
@@ -84,9 +88,9 @@ func TestCheckpointIsHandedToTheNextAttempt(t *testing.T) {
 		w.submit("s", 1, "retries: 1")
 		m.wantSaid("start s/0#1")
 		m.OnStarted(at("s", 0, 1), 0, nil)
-		must(t, w.save("a", at("s", 0, 1), 5, content("five", 100), 1))
-		must(t, w.save("a", at("s", 0, 1), 10, content("ten", 100), 1))
-		must(t, w.save("a", at("s", 0, 1), 10, content("ten", 100), 1)) // repeated
+		must(t, w.save("a", at("s", 0, 1), 5, content("five", 100), unscored))
+		must(t, w.save("a", at("s", 0, 1), 10, content("ten", 100), unscored))
+		must(t, w.save("a", at("s", 0, 1), 10, content("ten", 100), unscored)) // repeated
 		w.wantKept("s", "0 at 10, 0 at 5")
 		w.wantFiles(2)
 		m.exit(at("s", 0, 1), sweeps.ClassExit)
@@ -96,7 +100,7 @@ func TestCheckpointIsHandedToTheNextAttempt(t *testing.T) {
 		n := w.connect("b", 1)
 		time.Sleep(2 * time.Second) // the back-off
 		n.wantSaid("start s/0#2 from step 10")
-		if err := w.save("a", at("s", 0, 1), 15, content("late", 100), 1); !errors.Is(err, files.ErrRefused) {
+		if err := w.save("a", at("s", 0, 1), 15, content("late", 100), unscored); !errors.Is(err, files.ErrRefused) {
 			t.Errorf("the checkpoint of a superseded attempt: %v", err)
 		}
 		n.run(at("s", 0, 2), sweeps.ClassOK)
@@ -118,7 +122,7 @@ func TestWhatHasArrivedIsRecordedThoughTheWorkerIsGone(t *testing.T) {
 		cancel()
 		for step := range int64(20) { // what is ready and done with is chosen between at random
 			data[50] = byte(step)
-			u, err := w.Files.BeginUpload("a", at("s", 0, 1), sweeps.Checkpoint{Step: step, Digest: storetest.Digest(data), Size: 100})
+			u, err := w.Files.BeginUpload("a", at("s", 0, 1), sweeps.Checkpoint{Step: step, Digest: storetest.Digest(data), Size: 100, Value: unscored})
 			must(t, err)
 			must(t, u.Write(0, data))
 			must(t, u.Finish(gone))
@@ -134,7 +138,7 @@ func TestUploadResumesWhereItStopped(t *testing.T) {
 		w.submit("s", 1, "")
 		m.OnStarted(at("s", 0, 1), 0, nil)
 		data := content("big", 1000)
-		c := sweeps.Checkpoint{Step: 1, Digest: storetest.Digest(data), Size: 1000}
+		c := sweeps.Checkpoint{Step: 1, Digest: storetest.Digest(data), Size: 1000, Value: unscored}
 		u, err := w.Files.BeginUpload("a", at("s", 0, 1), c)
 		must(t, err)
 		must(t, u.Write(0, data[:400]))
@@ -157,17 +161,17 @@ func TestUploadResumesWhereItStopped(t *testing.T) {
 		u.Close()
 		w.wantKept("s", "0 at 1")
 		// Of another checkpoint that was begun, nothing stays behind when a newer one comes.
-		u, err = w.Files.BeginUpload("a", at("s", 0, 1), sweeps.Checkpoint{Step: 2, Digest: storetest.Digest(data[1:]), Size: 999})
+		u, err = w.Files.BeginUpload("a", at("s", 0, 1), sweeps.Checkpoint{Step: 2, Digest: storetest.Digest(data[1:]), Size: 999, Value: unscored})
 		must(t, err)
 		must(t, u.Write(0, data[1:100]))
 		u.Close()
-		must(t, w.save("a", at("s", 0, 1), 3, content("three", 50), 0))
+		must(t, w.save("a", at("s", 0, 1), 3, content("three", 50), unscored))
 		if n, _, _ := w.files.Stat(storetest.Digest(data[1:])); n != 0 {
 			t.Errorf("%d bytes of a checkpoint that nobody wants are there", n)
 		}
 		// One that arrives damaged is not recorded.
 		bad := content("bad", 60)
-		u, err = w.Files.BeginUpload("a", at("s", 0, 1), sweeps.Checkpoint{Step: 4, Digest: storetest.Digest(content("good", 60)), Size: 60})
+		u, err = w.Files.BeginUpload("a", at("s", 0, 1), sweeps.Checkpoint{Step: 4, Digest: storetest.Digest(content("good", 60)), Size: 60, Value: unscored})
 		must(t, err)
 		must(t, u.Write(0, bad))
 		if err := u.Finish(w.Context()); !errors.Is(err, sweeps.ErrInvalid) {
@@ -225,7 +229,7 @@ func TestOrphansAreCollected(t *testing.T) {
 		m := w.connect("a", 1)
 		w.submit("s", 1, "")
 		m.OnStarted(at("s", 0, 1), 0, nil)
-		must(t, w.save("a", at("s", 0, 1), 1, content("mine", 10), 0))
+		must(t, w.save("a", at("s", 0, 1), 1, content("mine", 10), unscored))
 		orphan := content("orphan", 10)
 		must(t, w.files.Append(storetest.Digest(orphan), 0, orphan))
 		must(t, w.files.Complete(storetest.Digest(orphan)))
@@ -245,15 +249,15 @@ func TestQuotaEvictsTheLeastValuable(t *testing.T) {
 		for i := range int64(3) {
 			m.OnStarted(at("s", i, 1), 0, nil)
 		}
-		must(t, w.save("a", at("s", 0, 1), 1, content("zero", 100), 0))
-		must(t, w.save("a", at("s", 1, 1), 1, content("one", 100), 0))
+		must(t, w.save("a", at("s", 0, 1), 1, content("zero", 100), unscored))
+		must(t, w.save("a", at("s", 1, 1), 1, content("one", 100), unscored))
 		m.exit(at("s", 1, 1), sweeps.ClassOK)
 		w.wantKept("s", "0 at 1, 1 at 1")
 		// That of the trial that has finished goes first, though the other is older.
-		must(t, w.save("a", at("s", 2, 1), 1, content("two", 100), 0))
+		must(t, w.save("a", at("s", 2, 1), 1, content("two", 100), unscored))
 		w.wantKept("s", "0 at 1, 2 at 1")
 		// A trial's own does not count: it is replaced.
-		must(t, w.save("a", at("s", 2, 1), 2, content("two again", 140), 0))
+		must(t, w.save("a", at("s", 2, 1), 2, content("two again", 140), unscored))
 		w.wantKept("s", "0 at 1, 2 at 2")
 		// A final model that is too large for the quota is refused, with the reason where users look.
 		huge := sweeps.Checkpoint{Step: 3, Digest: storetest.Digest(content("huge", 300)), Size: 300, Final: true}
@@ -269,11 +273,11 @@ func TestQuotaEvictsTheLeastValuable(t *testing.T) {
 		if st := w.sweep("s"); len(st.AllWarnings.Notes()) != 2 || !strings.Contains(st.AllWarnings.Notes()[0], "trial 1 had one of the best models") || !strings.Contains(st.AllWarnings.Notes()[1], "300 bytes") {
 			t.Errorf("notes %q", st.AllWarnings.Notes())
 		}
-		must(t, w.save("a", at("s", 2, 1), 4, content("small", 10), 0))
+		must(t, w.save("a", at("s", 2, 1), 4, content("small", 10), unscored))
 		if st := w.sweep("s"); len(st.AllWarnings.Notes()) != 1 {
 			t.Errorf("notes %q of a trial whose last checkpoint is kept", st.AllWarnings.Notes())
 		}
-		must(t, w.save("a", at("s", 2, 1), 5, content("a huge resume point", 300), 0))
+		must(t, w.save("a", at("s", 2, 1), 5, content("a huge resume point", 300), unscored))
 		w.wantKept("s", "0 at 1, 2 at 5")
 	})
 }
@@ -298,7 +302,7 @@ func TestQuotaHoldsForUploadsAtOnce(t *testing.T) {
 		for i := range int64(8) {
 			m.OnStarted(at("s", i, 1), 0, nil)
 			data := content(fmt.Sprint("ck", i), 400)
-			u, err := w.Files.BeginUpload("a", at("s", i, 1), sweeps.Checkpoint{Step: 1, Digest: storetest.Digest(data), Size: 400})
+			u, err := w.Files.BeginUpload("a", at("s", i, 1), sweeps.Checkpoint{Step: 1, Digest: storetest.Digest(data), Size: 400, Value: unscored})
 			if len(begun) == 2 {
 				if !errors.Is(err, sweeps.ErrUnavailable) || !strings.Contains(err.Error(), "checkpoint-quota") {
 					t.Errorf("a third at once: %v", err)
@@ -316,7 +320,7 @@ func TestQuotaHoldsForUploadsAtOnce(t *testing.T) {
 		w.wantKept("s", "0 at 1, 1 at 1")
 		for i := range int64(8) {
 			time.Sleep(time.Second)
-			must(t, w.save("a", at("s", i, 1), 2, content(fmt.Sprint("next", i), 400), 0))
+			must(t, w.save("a", at("s", i, 1), 2, content(fmt.Sprint("next", i), 400), unscored))
 			if n := size(); n > max(i+1, 2)*400 {
 				t.Errorf("%d bytes are stored, which is more than the resume points", n)
 			}
@@ -367,14 +371,14 @@ func TestReserveOfTheDiskIsLeftAlone(t *testing.T) {
 		w.submit("s", 2, "checkpoints: {keep_last: 1}")
 		m.OnStarted(at("s", 0, 1), 0, nil)
 		m.OnStarted(at("s", 1, 1), 0, nil)
-		must(t, w.save("a", at("s", 0, 1), 1, content("fits", 50), 0))
+		must(t, w.save("a", at("s", 0, 1), 1, content("fits", 50), unscored))
 		w.files.Free = 1000
-		if err := w.save("a", at("s", 1, 1), 1, content("does not", 60), 0); !errors.Is(err, files.ErrRefused) || !strings.Contains(err.Error(), "reserved") {
+		if err := w.save("a", at("s", 1, 1), 1, content("does not", 60), unscored); !errors.Is(err, files.ErrRefused) || !strings.Contains(err.Error(), "reserved") {
 			t.Errorf("over the reserve: %v", err)
 		}
 		m.exit(at("s", 0, 1), sweeps.ClassOK)
 		synctest.Wait()
-		must(t, w.save("a", at("s", 1, 1), 2, content("takes its place", 50), 0))
+		must(t, w.save("a", at("s", 1, 1), 2, content("takes its place", 50), unscored))
 		w.wantKept("s", "1 at 2")
 	})
 }
@@ -390,7 +394,7 @@ func TestTrialsContinueFromEachOther(t *testing.T) {
 			t.Errorf("explained by %q, %v", why, err)
 		}
 		m.OnStarted(at("s", 0, 1), 0, nil)
-		must(t, w.save("a", at("s", 0, 1), 80, content("eighty", 10), 0))
+		must(t, w.save("a", at("s", 0, 1), 80, content("eighty", 10), unscored))
 		m.exit(at("s", 0, 1), sweeps.ClassOK)
 		m.wantSaid("forget s/0#1, start s/1#1 from step 80")
 		w.want("s", sweeps.SweepRunning, "0 finished 1, 1 running 1 on a")
@@ -420,12 +424,12 @@ func TestCheckpointOfAFailedCommit(t *testing.T) {
 				return storetest.Pass
 			}
 			data := content("five", 100)
-			if err := w.save("a", at("s", 0, 1), 5, data, 1); !errors.Is(err, sweeps.ErrStorage) {
+			if err := w.save("a", at("s", 0, 1), 5, data, unscored); !errors.Is(err, sweeps.ErrStorage) {
 				t.Errorf("the commit failed, and the upload says %v", err)
 			}
 			synctest.Wait()
 			m = w.connect("a", 1, at("s", 0, 1))
-			must(t, w.save("a", at("s", 0, 1), 5, data, 1))
+			must(t, w.save("a", at("s", 0, 1), 5, data, unscored))
 			w.wantKept("s", "0 at 5")
 			m.exit(at("s", 0, 1), sweeps.ClassExit)
 			w.connect("b", 1)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"swath/coordinator/dispatch"
+	"swath/internal/fileio"
 )
 
 // diskCheckInterval is the minimum time between two checks of the free disk space.
@@ -25,6 +26,7 @@ func (c *Coordinator) haltOrResumeForDiskSpace(state *dispatch.State, now time.T
 	}
 	switch {
 	case oldReason == "":
+		c.Files.RequestSpace()
 		c.cfg.Log.Warn("the disk is almost full; running trials continue, but no sweeps are accepted and no trials start until space is freed", "why", c.diskFullReason)
 	case c.diskFullReason == "":
 		c.cfg.Log.Warn("the disk has free space again; accepting sweeps and starting trials")
@@ -82,6 +84,9 @@ func (h *diskHealth) update(halted string, idle bool) {
 // reportWriteFailure records that a write failed, and logs it. The same error is logged at most once a minute, because failed
 // writes are retried every few seconds.
 func (c *Coordinator) reportWriteFailure(ctx context.Context, what string, err error) {
+	if fileio.IsOutOfSpace(err) {
+		c.Files.RequestSpace()
+	}
 	if c.health.recordFailure(err, c.cfg.Now()) {
 		c.cfg.Log.ErrorContext(ctx, what, "err", err)
 		c.watchers.NotifyAll() // no commit will wake them

@@ -42,13 +42,13 @@ func TestUploadsMayOvertakeHelloAfterAnOutage(t *testing.T) {
 			if expireLeases(); restart {
 				w.restart()
 			}
-			w.wantPostponed(w.save("a", ref, 5, model, 1))
+			w.wantPostponed(w.save("a", ref, 5, model, unscored))
 			w.leave(ref, "plot.png", 10)
-			if err := w.save("b", ref, 5, model, 1); !errors.Is(err, files.ErrRefused) {
+			if err := w.save("b", ref, 5, model, unscored); !errors.Is(err, files.ErrRefused) {
 				w.Errorf("the upload of another worker returned %v, want a refusal", err)
 			}
 			m := w.connect("a", 1, ref)
-			must(w.T, w.save("a", ref, 5, model, 1))
+			must(w.T, w.save("a", ref, 5, model, unscored))
 			m.exit(ref, sweeps.ClassOK)
 			w.want("s", sweeps.SweepFinished, "0 finished 1")
 			w.wantKept("s", "0 at 5")
@@ -61,7 +61,7 @@ func TestLeaseExpiresDuringAnUpload(t *testing.T) {
 	for _, sent := range []int64{50, 100} {
 		bubble(t, func(w *world) {
 			ref, model := w.startOnlyTrial(), content("model", 100)
-			u, err := w.Files.BeginUpload("a", ref, sweeps.Checkpoint{Step: 5, Digest: storetest.Digest(model), Size: 100})
+			u, err := w.Files.BeginUpload("a", ref, sweeps.Checkpoint{Step: 5, Digest: storetest.Digest(model), Size: 100, Value: unscored})
 			must(w.T, err)
 			must(w.T, u.Write(0, model[:sent]))
 			if expireLeases(); sent < 100 {
@@ -72,7 +72,7 @@ func TestLeaseExpiresDuringAnUpload(t *testing.T) {
 			u.Close()
 			w.connect("a", 1, ref)
 			synctest.Wait()
-			must(w.T, w.save("a", ref, 5, model, 1))
+			must(w.T, w.save("a", ref, 5, model, unscored))
 			w.wantKept("s", "0 at 5")
 		})
 	}

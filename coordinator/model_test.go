@@ -1,13 +1,17 @@
 package coordinator_test
 
 import (
+	"archive/tar"
+	"bytes"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"swath/coordinator"
+	"swath/coordinator/files"
 	"swath/coordinator/storetest"
 	"swath/sweeps"
 )
@@ -33,6 +37,57 @@ func (w *world) submitGrid(n int, parameters, more string) {
 	s.Source = []byte(strings.Replace(string(s.Source), "]}}", "]}, "+parameters+"}", 1))
 	_, err := w.Submit(w.Context(), s)
 	must(w.T, err)
+}
+
+// packed returns a checkpoint with some files, each of which has the given text.
+func packed(t *testing.T, text, names string) []byte {
+	var b bytes.Buffer
+	archive := tar.NewWriter(&b)
+	for name := range strings.FieldsSeq(names) {
+		must(t, archive.WriteHeader(&tar.Header{Name: "checkpoint/" + name, Size: int64(len(text))}))
+		_, err := archive.Write([]byte(text))
+		must(t, err)
+	}
+	must(t, archive.Close())
+	return b.Bytes()
+}
+
+func TestTheModelHasTheResultAndTheFilesOfTheFinalCheckpoint(t *testing.T) {
+	for _, c := range []struct {
+		name, more string
+		saves      [3]string // the files after the losses 2, 1 and 3; empty if they were not uploaded
+		want       int64
+	}{
+		{"one name", "", [3]string{"m.pt", "m.pt", "m.pt"}, 1},
+		{"numbers differ", "", [3]string{"", "epoch=9-loss=1.ckpt", "epoch=10-loss=-0.25.ckpt"}, 1},
+		{"each epoch adds an image", "", [3]string{"", "m.pt 0.png 1.png", "m.pt 0.png 1.png 2.png"}, 1},
+		{"several checkpoints are kept", "checkpoints: {keep_last: 3}", [3]string{"m.pt", "m.pt", "m.pt"}, 1},
+		{"the best epoch was not uploaded", "", [3]string{"best.pt last.pt", "", "best.pt last.pt"}, 2},
+		{"the end adds predictions", "", [3]string{"", "m.pt", "m.pt predictions.csv"}, 2},
+		{"ranked by the last value", "metrics: [{name: loss, last: 1}]\ncheckpoints: {keep_best: 1}", [3]string{"m.pt", "m.pt", "m.pt"}, 2},
+	} {
+		bubble(t, func(w *world) {
+			m := w.connect("a", 1)
+			w.submit("s", 1, c.more)
+			synctest.Wait()
+			ref := at("s", 0, 1)
+			m.OnStarted(ref, 0, nil)
+			for i, loss := range []float64{2, 1, 3} {
+				m.report(ref, int64(i), "loss", int64(i), loss)
+				if c.saves[i] != "" {
+					must(w.T, w.save("a", ref, int64(i), packed(w.T, fmt.Sprint(loss), c.saves[i]), loss))
+				}
+			}
+			m.exit(ref, sweeps.ClassOK)
+			synctest.Wait()
+			list, err := w.Checkpoints("", "s/best")
+			must(w.T, err)
+			last := slices.IndexFunc(list, func(k files.ListedCheckpoint) bool { return k.Last })
+			if list[0].Step != c.want || list[last].Step != 2 {
+				w.Errorf("%s: the model is of step %d, want %d; the last checkpoint is of step %d", c.name, list[0].Step, c.want, list[last].Step)
+			}
+		})
+	}
 }
 
 func TestKeepBestKeepsTheWinnersBestEpoch(t *testing.T) {

@@ -163,3 +163,61 @@ func TestUpgradeDeletesNoUnsentModel(t *testing.T) {
 		w.wantKept("s", "0 at 1, 1 at 9, 2 at 9")
 	})
 }
+
+func TestBeatenModelsStayWithinTheAllowance(t *testing.T) {
+	for more, want := range map[string]string{
+		"":                            "0 at 1, 1 at 1, 3 at 1",
+		"checkpoints: {keep_last: 0}": "1 at 1",
+		"checkpoints: {keep_best: 0}": "",
+		"checkpoints: {keep_best: 1}": "1 at 1 best",
+		"checkpoints: {keep_last: 1}": "0 at 1, 1 at 1, 2 at 1, 3 at 1",
+	} {
+		bubble(t, func(w *world) {
+			w.quota.Allowance = 200
+			w.restart()
+			m := w.connect("a", 1)
+			w.submit("s", 4, more)
+			for i, loss := range []float64{2, 1, 4, 3} {
+				m.train(i, loss)
+			}
+			w.wantKept("s", want)
+			w.restart()
+			w.wantKept("s", want)
+		})
+	}
+}
+
+func TestANewWinnerIsNoLongerOptional(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.quota.Allowance = 200
+		w.restart()
+		m := w.connect("a", 1)
+		w.submit("s", 3, "")
+		for i, loss := range []float64{1, 2, 3} {
+			m.train(i, loss)
+		}
+		w.wantKept("s", "0 at 1, 1 at 1, 2 at 1")
+		_, _, err := w.Discard(w.Context(), "s", []int64{0}, false)
+		must(w.T, err)
+		w.Files.RequestSpace()
+		w.wantKept("s", "0 at 1, 1 at 1") // the first stays for discard --undo
+	})
+}
+
+func TestABeatenModelOnAWorkerIsUploadedIfItHasRoom(t *testing.T) {
+	for _, c := range []struct {
+		allowance    int64
+		reason, want string
+	}{{1 << 30, "", "upload"}, {0, "", "delete"}, {1 << 30, "the disk quota is full", "delete"}} {
+		bubble(t, func(w *world) {
+			w.quota.Allowance = c.allowance
+			w.restart()
+			m := w.connect("a", 1)
+			w.submit("s", 2, "")
+			m.train(0, 1)
+			beaten := m.trainUnsent(1, 2)
+			beaten.Reason = c.reason
+			w.wantOrders("a", c.want, beaten)
+		})
+	}
+}

@@ -18,7 +18,7 @@ import (
 // beginShare begins to record a checkpoint of worker a that is on shared storage. Its content depends only on the step.
 func (w *world) beginShare(ref sweeps.AttemptRef, step int64) *files.Upload {
 	w.Helper()
-	u, err := w.Files.BeginSharedUpload("a", ref, sweeps.Checkpoint{Step: step, Digest: storetest.Digest(content(fmt.Sprint(step), 100)), Size: 100}, "nfs")
+	u, err := w.Files.BeginSharedUpload("a", ref, sweeps.Checkpoint{Step: step, Digest: storetest.Digest(content(fmt.Sprint(step), 100)), Size: 100, Value: unscored}, "nfs")
 	must(w.T, err)
 	return u
 }

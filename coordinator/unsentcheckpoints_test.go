@@ -104,22 +104,22 @@ func TestUnsentResumePoint(t *testing.T) {
 		w.submit("s", 1, "retries: 5")
 		m.wantSaid("start s/0#1")
 		m.OnStarted(at("s", 0, 1), 0, nil)
-		must(t, w.save("a", at("s", 0, 1), 2, content("two", 100), 1))
+		must(t, w.save("a", at("s", 0, 1), 2, content("two", 100), unscored))
 		m.exit(at("s", 0, 1), sweeps.ClassExit)
 		eight := w.unsent(at("s", 0, 1), 8)
 		w.wantOrders("a", "upload", eight)
 		time.Sleep(2 * time.Second)
 		m.OnStarted(at("s", 0, 2), 0, nil)
-		must(t, w.save("a", at("s", 0, 2), 3, content("three", 100), 1))
+		must(t, w.save("a", at("s", 0, 2), 3, content("three", 100), unscored))
 		w.wantOrders("a", "keep", eight) // the next attempt has not caught up
 		w.wantKinds("s", "")
-		must(t, w.save("a", at("s", 0, 2), 8, content("eight", 100), 1))
+		must(t, w.save("a", at("s", 0, 2), 8, content("eight", 100), unscored))
 		w.wantOrders("a", "delete", eight)
 
 		m.exit(at("s", 0, 2), sweeps.ClassExit)
 		nine := w.unsent(at("s", 0, 2), 9)
 		w.wantOrders("a", "upload", nine)
-		must(t, w.save("a", nine.Ref, 9, content("nine", 100), 1))
+		must(t, w.save("a", nine.Ref, 9, content("nine", 100), unscored))
 		w.wantKept("s", "0 at 9, 0 at 8")
 	})
 }
@@ -184,7 +184,7 @@ func TestBestModelsAreEvictedLastAndWithAWarning(t *testing.T) {
 		kept, warnings string
 	}{
 		{"default quota", true, 5000, "0 at 1", ""},
-		{"default quota on a low disk", true, 900, "", "evicted 0"},
+		{"default quota on a low disk", true, 900, "0 at 1", ""},
 		{"explicit quota", false, 5000, "", "evicted 0"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -214,7 +214,7 @@ func TestFailedRestore(t *testing.T) {
 		small.wantSaid("start s/0#1")
 		small.OnStarted(at("s", 0, 1), 0, nil)
 		for _, step := range []int64{80, 90} {
-			must(t, w.save("a", at("s", 0, 1), step, content(fmt.Sprint(step), 100), 1))
+			must(t, w.save("a", at("s", 0, 1), step, content(fmt.Sprint(step), 100), unscored))
 		}
 		small.exit(at("s", 0, 1), sweeps.ClassPreempted)
 		fail := func(m *machine, attempt int, unusable string) {
@@ -262,7 +262,7 @@ func TestRerunKeepsTheModelUntilANewCheckpointArrives(t *testing.T) {
 		m.wantSaid("start s/0#2")
 		m.OnStarted(at("s", 0, 2), 0, nil)
 		w.wantKept("s", "0 at 1")
-		must(t, w.save("a", at("s", 0, 2), 7, content("new", 100), 1))
+		must(t, w.save("a", at("s", 0, 2), 7, content("new", 100), unscored))
 		w.wantKept("s", "0 at 7")
 	})
 }

@@ -63,7 +63,7 @@ type SweepFiles struct {
 	Evictions         []Eviction         `json:"evicted,omitempty"`
 	// RankingVersion identifies the ranking rules of the release that recorded the oldest of UnsentCheckpoints.
 	RankingVersion int `json:"ranking_version,omitempty"`
-	// BestEpochs has, with keep_best, the best checkpoint of each trial that is not beaten.
+	// BestEpochs has the best checkpoint of each trial that is not beaten, and by default of the best beaten ones.
 	BestEpochs    []KeptCheckpoint `json:"best_epochs,omitempty"`
 	DerivedChecks []DerivedCheck   `json:"derived_checks,omitempty"` // a cache, the latest first
 	// CheckpointsFreed and ArtifactsFreed are when a user last deleted these files; zero for never.

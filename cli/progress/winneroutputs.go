@@ -197,14 +197,12 @@ func ModelScore(file *spec.Spec, from *sweeps.MetricSource, checkpoint sweeps.Ch
 	return fmt.Sprintf("saved %s %s was %s", when, score, how), false
 }
 
-// MissedBestHint explains why keep_best did not keep the checkpoint of a trial's best step.
-const MissedBestHint = "the checkpoint of that step was not uploaded, or was deleted when better trials were ahead. " +
-	"If epochs are short, lower --checkpoint-every or let the script report its checkpoints"
+// MissedBestHint explains why the checkpoint of a trial's best step is not kept.
+const MissedBestHint = "the checkpoint of that step was not saved, was replaced before it could be uploaded, or was deleted to make room"
 
 // SavedOnceHint accompanies advice about the checkpoint of the best step, which may never have existed. It is a condition, because
 // the record of a trial does not say how often its script saved.
-const SavedOnceHint = "\nhint: if the script saves only at the end, rank by the last value instead: add `last: 1` under metric, and run the sweep file again. " +
-	"The new winner needs a rerun if its model was deleted"
+const SavedOnceHint = "\nhint: if the script saves only at the end, rank by the last value instead: add `last: 1` under metric, and run the sweep file again"
 
 // BestStepNote says how to get the model of a trial's best step, if its checkpoint k is of another step. kept are the trial's
 // checkpoints, and name selects it on the command line.
@@ -219,11 +217,7 @@ func BestStepNote(file *spec.Spec, t *sweeps.Trial, k wire.ListedCheckpoint, kep
 	if hasBest {
 		return note + fmt.Sprintf("`swath checkpoints get %s --best` fetches that model", name)
 	}
-	if file.CheckpointRetention.Best > 0 {
-		return note + "That model is in the checkpoint only if the script keeps it, because " + MissedBestHint + SavedOnceHint
-	}
-	return note + "That model is in the checkpoint only if the script keeps it" +
-		"\nhint: if the script saves every epoch, set `checkpoints: {keep_best: 1}`, run the sweep file again, rerun the trial, and fetch it with --best" + SavedOnceHint
+	return note + "That model is in the checkpoint only if the script keeps it, because " + MissedBestHint + SavedOnceHint
 }
 
 // unscoredModelNote gives a trial's last value, if that is worse than its result and may belong to a checkpoint without a score.

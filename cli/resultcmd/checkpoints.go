@@ -23,9 +23,8 @@ func (a *commands) checkpointsCommand() *cobra.Command {
 		Use:   "checkpoints SWEEP",
 		Short: "List and download checkpoints, such as the best model",
 		Long: `List the checkpoints that the coordinator keeps for a sweep. It keeps the last checkpoint of each unfinished trial, from
-which the next attempt resumes, and the final checkpoints of the winner and up to five contenders, which are usually the
-trained models. To keep
-more, set checkpoints in the sweep file. To download one, use swath checkpoints get.
+which the next attempt resumes, the final checkpoints of the winner and up to five contenders, and the winner's best epoch.
+Those of other trials stay while the disk has room. To download a model, use swath checkpoints get.
 
 A checkpoint that could not be uploaded stays on its worker. The list ends with the paths of these.`,
 		Example: `  swath checkpoints quickstart
@@ -69,8 +68,7 @@ func (a *commands) listCheckpoints(ctx context.Context, sweep string, onlyUnsent
 		}
 		return app.PrintJSONLines(a.App, list, checkpointJSON)
 	case len(list)+len(unsent) == 0:
-		a.Note("no checkpoints of %s are kept\nhint: swath keeps what the best trial saves in ${checkpoints} or at a path under outputs, "+
-			"and with `checkpoints: {keep_last: 1}` what every trial saves", sweep)
+		a.Note("no checkpoints of %s are kept\nhint: swath keeps what trials save in ${checkpoints} or at a path under outputs", sweep)
 		return nil
 	case onlyUnsent || len(list) == 0:
 		return a.printUnsentCheckpoints(unsent)

@@ -41,6 +41,7 @@ const (
 type checkpointsGetOptions struct {
 	out     string
 	best    bool
+	last    bool
 	stored  bool
 	anySeed bool
 }
@@ -49,20 +50,26 @@ func (a *commands) checkpointsGetCommand() *cobra.Command {
 	var opt checkpointsGetOptions
 	cmd := &cobra.Command{
 		Use:   "get TRIAL --out DIR",
-		Short: "Download a trial's last checkpoint",
-		Long: `Download a trial's last checkpoint into a new directory, under the name that the training script gave it. TRIAL is
+		Short: "Download a trial's model",
+		Long: `Download a trial's model into a new directory, under the name that the training script gave it. TRIAL is
 SWEEP/INDEX, SWEEP/best, a trial ID or a prefix of one. SWEEP/best is the best trial of the winning configuration, and
 SWEEP/best:dataset=mnist that of one value of a separate parameter. If that trial's model has been deleted, the command
 fetches the best stored seed of the same configuration, fold and length, and prints its trial and score.
 
+The model is the checkpoint of the best epoch, if that has exactly the trial's result and the same files as the last
+checkpoint, apart from numbers in their names. Otherwise it is the last checkpoint. The command prints its score.
+
 If the last checkpoint could not be uploaded, the command copies it from the worker's home directory if that is on this
 machine, and otherwise says where it is.`,
 		Example: `  swath checkpoints get quickstart/best --out model
-  swath checkpoints get 4f1c9b --best --out model`,
+  swath checkpoints get 4f1c9b --last --out model`,
 		Args: app.ExactArgs(1, "one trial (SWEEP/INDEX, SWEEP/best or a trial ID)"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if opt.out == "" {
 				return errors.New("no output directory is specified\nhint: add --out model")
+			}
+			if opt.best && opt.last {
+				return errors.New("--best and --last cannot be combined\nhint: without either, the command fetches the trial's model")
 			}
 			return a.getCheckpoint(cmd.Context(), args[0], opt)
 		},
@@ -71,7 +78,8 @@ machine, and otherwise says where it is.`,
 	config.AddSharedCheckpointsFlag(cmd.Flags())
 	cmd.Flags().Lookup("shared-checkpoints").Usage = "read a checkpoint on shared storage from `DIR` on this machine, instead of through the coordinator"
 	a.AddJSONFlag(cmd.Flags(), "print the checkpoint and its path as a JSON object")
-	cmd.Flags().BoolVar(&opt.best, "best", false, "download the checkpoint with the best objective value instead of the last one, if the sweep keeps it")
+	cmd.Flags().BoolVar(&opt.best, "best", false, "download the kept checkpoint with the best objective value, even if it lacks files of the last one")
+	cmd.Flags().BoolVar(&opt.last, "last", false, "download the last checkpoint, even if an earlier one has the trial's result")
 	cmd.Flags().BoolVar(&opt.stored, "stored", false, "download the last uploaded checkpoint, even if a worker has a newer one")
 	cmd.Flags().BoolVar(&opt.anySeed, "any-seed", false, "if the model has been deleted, download that of the best stored seed, as for SWEEP/best")
 	return cmd
@@ -117,20 +125,23 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	if f, err := sweepfile.ParseRecorded(st); err == nil {
 		file = f.Spec
 	}
-	found := chooseCheckpoint(file, t, uploaded, opt.best)
+	found := chooseCheckpoint(file, t, uploaded, opt)
 	if isBest && selector == "" && file.GridSize(spec.Separate) != 1 {
 		a.Warn("each value of a separate parameter has its own winner, and this is the one with the best value\nhint: choose one with %s/best:NAME=VALUE", st.Name)
 	}
-	if found == nil && len(uploaded) > 0 && file.CheckpointRetention.Best > 0 && uploaded[0].ValueAmbiguous {
+	if found == nil && opt.best && len(uploaded) > 0 && file.KeepsBestEpochs() && uploaded[0].ValueAmbiguous {
 		return &app.KindError{Kind: kindNoCheckpoint, Err: fmt.Errorf("%w: no checkpoint of trial %s is known to be its best, because %s\n"+
 			"hint: without --best, the command fetches the trial's last checkpoint\nhint: %s", sweeps.ErrNotFound, trial, unclearScoreReason(file), unclearScoreHint)}
 	}
-	if found == nil && len(uploaded) > 0 && file.CheckpointRetention.Best > 0 {
+	if found == nil && opt.best && len(uploaded) > 0 && file.KeepsBestEpochs() {
 		return &app.KindError{Kind: kindNoCheckpoint, Err: fmt.Errorf("%w: the checkpoint of the best step of trial %s is not kept\nhint: %s", sweeps.ErrNotFound, trial, progress.MissedBestHint+progress.SavedOnceHint)}
+	}
+	if found == nil && opt.last && len(uploaded) > 0 {
+		return &app.KindError{Kind: kindNoCheckpoint, Err: fmt.Errorf("%w: the last checkpoint of trial %s is not kept\nhint: without --last, the command fetches its best one", sweeps.ErrNotFound, trial)}
 	}
 	if found == nil {
 		artifacts, _ := cl.Artifacts(ctx, "", key) // only for the hint
-		return errNoCheckpoint(trial, st.Name, file, t, unsent, artifacts, len(uploaded) > 0)
+		return errNoCheckpoint(trial, st.Name, t, unsent, artifacts, len(uploaded) > 0)
 	}
 	if err := a.extractCheckpoint(ctx, cl, *found, opt.out); err != nil {
 		return err
@@ -163,6 +174,8 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 		a.Warn("this is an earlier checkpoint, because %s", t.Outcome.Hint.Text)
 	case t.State != sweeps.TrialFinished:
 		a.Warn("this is not a final model, because trial %d is %s", t.Index, t.State)
+	case !found.Last && slices.ContainsFunc(uploaded, func(k wire.ListedCheckpoint) bool { return k.Last }):
+		a.Note("it has the trial's best value; --last fetches the last checkpoint")
 	case found.ValueAmbiguous:
 		a.Note("its score is unknown, because %s\nhint: %s", unclearScoreReason(file), unclearScoreHint)
 	default:
@@ -180,22 +193,19 @@ func unclearScoreReason(file *spec.Spec) string {
 
 const unclearScoreHint = "report each checkpoint with the step of its score; if epochs take a second or more, it is enough to save right after printing it"
 
-// chooseCheckpoint returns a trial's model, or with best the checkpoint of its best epoch; nil if it is not in the list.
-func chooseCheckpoint(file *spec.Spec, t *sweeps.Trial, list []wire.ListedCheckpoint, best bool) *wire.ListedCheckpoint {
-	if len(list) == 0 {
+// chooseCheckpoint returns a trial's model, which the coordinator lists first, or the checkpoint that a flag selects; nil if it is not in the list.
+func chooseCheckpoint(file *spec.Spec, t *sweeps.Trial, list []wire.ListedCheckpoint, opt checkpointsGetOptions) *wire.ListedCheckpoint {
+	value, _ := t.Metrics[file.Objective.Name].Best(file.Objective.Goal)
+	at := slices.IndexFunc(list, func(k wire.ListedCheckpoint) bool {
+		if opt.best { // a final checkpoint is not marked as the best
+			return k.Best || (k.Value == value && file.KeepsBestEpochs())
+		}
+		return k.Last || !opt.last
+	})
+	if at < 0 {
 		return nil
 	}
-	if !best {
-		return &list[0]
-	}
-	if i := slices.IndexFunc(list, func(k wire.ListedCheckpoint) bool { return k.Best }); i >= 0 {
-		return &list[i]
-	}
-	// A model that was saved before its score was reported has no value until its trial ends.
-	if value, _ := t.Metrics[file.Objective.Name].Best(file.Objective.Goal); file.CheckpointRetention.Best > 0 && list[0].Value == value {
-		return &list[0]
-	}
-	return nil
+	return &list[at]
 }
 
 // extractCheckpoint unpacks a checkpoint into the directory out. It reads shared storage directly if this machine has it.
@@ -277,23 +287,20 @@ func missedBestStepWarning(file *spec.Spec, t *sweeps.Trial, k sweeps.Checkpoint
 }
 
 // errNoCheckpoint explains why a trial's checkpoint cannot be fetched. hasLast says that only the one for --best is missing.
-func errNoCheckpoint(name, sweep string, file *spec.Spec, t *sweeps.Trial, unsent []sweeps.UnsentCheckpoint, artifacts []wire.ListedArtifact, hasLast bool) error {
+func errNoCheckpoint(name, sweep string, t *sweeps.Trial, unsent []sweeps.UnsentCheckpoint, artifacts []wire.ListedArtifact, hasLast bool) error {
 	trial := shell.Quote(fmt.Sprintf("%s/%d", sweep, t.Index))
 	wasDeleted := t.ResumePoint() >= 0
 	kind := kindNoCheckpoint
 	hint := "`swath checkpoints SWEEP` lists the kept checkpoints. A script must save its model in ${checkpoints}, or at a path under outputs; `swath artifacts get` fetches ${artifacts}"
 	switch {
 	case hasLast:
-		hint = "without --best, the command fetches the trial's last checkpoint; --best needs `checkpoints: {keep_best: N}` in the sweep file"
+		hint = "without --best, the command fetches the trial's last checkpoint; best epochs are kept only if a sweep ranks by them, or has `checkpoints: {keep_best: N}`"
 	case t.Outcome.Hint.Kind == sweeps.WarnOutput:
 		kind, hint = kindNotUploaded, t.Outcome.Hint.Text
 	case len(unsent) > 0:
 		kind, hint = kindNotUploaded, unsent[0].Describe()
-	case wasDeleted && file.CheckpointRetention.Last > 0:
-		hint = fmt.Sprintf("it was deleted to make room, by `swath clean`, or before the sweep kept all outputs. `swath rerun %s` trains the trial again", trial)
 	case wasDeleted:
-		hint = "it was deleted for a better trial's output, for the quota or by `swath clean`. " +
-			fmt.Sprintf("`swath rerun %s` trains the trial again, and `checkpoints: {keep_last: 1}` keeps all outputs", trial)
+		hint = fmt.Sprintf("it was deleted to make room, by `swath clean`, or by a rule under checkpoints in the sweep file. `swath rerun %s` trains the trial again", trial)
 	case slices.ContainsFunc(artifacts, wire.ListedArtifact.IsReplacedModel):
 		hint = fmt.Sprintf("a rerun has moved the earlier model to replaced/ among the artifacts; `swath artifacts get %s --out DIR` fetches it", trial)
 	case t.IsReused():

@@ -120,14 +120,12 @@ func (f *File) OutputsNote(home string) string {
 		}
 	}
 	switch {
-	case s.CheckpointRetention.Last > 0:
+	case s.CheckpointRetention.Last > 0 || s.KeepsBeatenModelsIfRoom():
 		return note
 	case s.DiscardFinalModel:
-		note += "\nno finished trial keeps its outputs"
-	default:
-		note += "\nonly the winner and its contenders keep their outputs"
+		return note + "\nno finished trial keeps its outputs"
 	}
-	return note + "\nhint: to keep those of all trials, set `checkpoints: {keep_last: 1}`"
+	return note + "\nonly the winner and its contenders keep their outputs"
 }
 
 // findLinkOutsideProject returns the part of a path that is a link out of the working directory, with its target; empty for none.

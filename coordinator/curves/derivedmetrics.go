@@ -167,7 +167,7 @@ func (c *Curves) ObjectiveAtCheckpoint(ctx context.Context, ref sweeps.AttemptRe
 		if known {
 			return value
 		}
-		if err != nil || v.file.CheckpointRetention.Best == 0 || ctx.Err() != nil {
+		if err != nil || !v.file.KeepsBestEpochs() || ctx.Err() != nil {
 			break
 		}
 		time.Sleep(pollInterval)

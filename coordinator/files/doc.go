@@ -12,9 +12,9 @@
 //
 // The package reaches the event loop only through [Services] and [Hooks], and the loop never waits for it to delete a file.
 //
-// A blob stays while a record refers to it. The exceptions are beaten models (retention.go), evictions (quota.go), and what a user deletes
-// (clean.go). A quota never evicts a resume point, and evicts the models of winners last. With keep_best, a trial's best epoch stays as long as
-// its model (bestepochs.go). The same retention rule applies to unsent checkpoints (disposition.go).
+// A blob stays while a record refers to it. The exceptions are beaten models (retention.go), best epochs (bestepochs.go), evictions (quota.go), and
+// what a user deletes (clean.go). By default, the first two go only when their space is needed (optional.go). A quota never evicts a resume point,
+// and only one that a user has set evicts a winner. The same retention rule applies to unsent checkpoints (disposition.go).
 //
 // The coordinator names each copy on shared storage with a serial number before the worker publishes it, and never reuses the name of garbage.
 // Any machine that has the directory may therefore delete garbage, however late (sharedstorage.go), or supply chunks (relay.go). A checkpoint counts

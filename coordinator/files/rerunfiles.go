@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 
 	"swath/sweeps"
 )
@@ -58,37 +57,15 @@ func (ar *Artifacts) putIfRoom(a sweeps.Artifact, content io.Reader) error {
 // unpackAsArtifacts stores the files of a checkpoint as artifacts in the directory that dir names. A rerun is the remedy for a missing or damaged
 // checkpoint, so that is no error.
 func (fs *Files) unpackAsArtifacts(digest string, dir sweeps.Artifact) error {
-	read, err := fs.OpenBlob(digest)
-	archive := tar.NewReader(bufio.NewReaderSize(&blobReader{read: read}, 1<<20))
-	for err == nil {
-		var h *tar.Header
-		if h, err = archive.Next(); err != nil {
-			break
-		}
-		if name, isSaved := strings.CutPrefix(h.Name, "checkpoint/"); isSaved && h.Typeflag == tar.TypeReg { // see package bundle
-			file := dir
-			file.Name, file.Size = dir.Name+"/"+name, h.Size
-			err = fs.Artifacts.putIfRoom(file, archive)
-		}
-	}
-	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, tar.ErrHeader) || isNotFound(err) {
+	err := fs.eachFile(digest, func(name string, size int64, content io.Reader) error {
+		file := dir
+		file.Name, file.Size = dir.Name+"/"+name, size
+		return fs.Artifacts.putIfRoom(file, bufio.NewReaderSize(content, 1<<20))
+	})
+	if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, tar.ErrHeader) || isNotFound(err) {
 		return nil
 	}
 	return err
-}
-
-type blobReader struct {
-	read   func(offset int64, limit int) ([]byte, error)
-	offset int64
-}
-
-func (r *blobReader) Read(p []byte) (int, error) {
-	b, err := r.read(r.offset, len(p))
-	r.offset += int64(len(b))
-	if len(b) == 0 && err == nil {
-		err = io.EOF
-	}
-	return copy(p, b), err
 }
 
 // replacedModels returns the files that unpackAsArtifacts has stored for a sweep. They are freed with its checkpoints.

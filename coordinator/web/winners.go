@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"swath/coordinator"
+	"swath/coordinator/files"
 	"swath/internal/shell"
 	"swath/results/analysis"
 	"swath/sweeps"
@@ -122,6 +123,9 @@ func findModel(r *http.Request, c *coordinator.Coordinator) (m modelInfo, err er
 	unsent, err := c.UnsentCheckpoints("", key)
 	if err != nil {
 		return m, err
+	}
+	if r.URL.Query().Get("last") == "true" {
+		list = slices.DeleteFunc(list, func(k files.ListedCheckpoint) bool { return !k.Last })
 	}
 	m = modelInfo{Index: t.Index, Kept: len(list) > 0, Value: analysis.NullFloat(math.NaN()), sweep: sw.Name}
 	missing := false

@@ -16,3 +16,9 @@ func DiskSpace(dir string) (free, total int64, known bool) {
 	block := blockSize(&s)
 	return int64(s.Bavail) * block, int64(s.Blocks) * block, true
 }
+
+// IsNetworkDisk reports whether a directory is known to be on a network file system.
+func IsNetworkDisk(dir string) bool {
+	var s syscall.Statfs_t
+	return syscall.Statfs(dir, &s) == nil && isNetwork(&s)
+}

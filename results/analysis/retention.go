@@ -45,6 +45,24 @@ func (r Ranking) DecideModelRetention(stored []int64) map[int64]Verdict {
 	return verdicts
 }
 
+// Places returns the place of each ranked trial in its part, from 0: by configuration, and then by the trial's own result.
+func (r Ranking) Places() map[int64]int {
+	places := map[int64]int{}
+	for _, part := range r.parts() {
+		next := 0
+		for _, s := range part.configurations {
+			for _, index := range slices.Concat(s.Trials, s.OtherTrials) {
+				places[index] = next + len(s.rankedTrials) // unless it has a result
+			}
+			for i, t := range s.rankedTrials {
+				places[t.index] = next + i
+			}
+			next += len(s.Trials) + len(s.OtherTrials)
+		}
+	}
+	return places
+}
+
 // judgeModels sets the verdicts on the models of one part. verdicts has a key for each trial with a stored model.
 func (p *partRanking) judgeModels(verdicts map[int64]Verdict) {
 	kept := p.modelsToKeep(verdicts)

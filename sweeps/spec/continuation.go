@@ -9,30 +9,40 @@ import (
 	"swath/sweeps"
 )
 
-// decodeCheckpoints decodes which checkpoints are kept. discard is true for an explicit keep_best: 0.
-func (d *decoder) decodeCheckpoints(n *yaml.Node, hasObjective bool) (k sweeps.Retention, discard bool) {
+// decodeCheckpoints decodes which checkpoints are kept.
+func (d *decoder) decodeCheckpoints(s *Spec, n *yaml.Node) {
 	entries, ok := d.decodeMapping(n, "checkpoints")
 	if !ok {
-		return k, false
+		return
 	}
+	s.statesRetention = len(entries) > 0
 	const maxKept = 100
 	for _, e := range entries {
 		switch e.key {
 		case "keep_last":
 			last, _ := d.decodeInt(e.value, "checkpoints.keep_last", 0, maxKept)
-			k.Last = int(last)
+			s.CheckpointRetention.Last = int(last)
 		case "keep_best":
 			best, _ := d.decodeInt(e.value, "checkpoints.keep_best", 0, maxKept)
-			k.Best = int(best)
-			discard = best == 0
-			if best > 0 && !hasObjective {
+			s.CheckpointRetention.Best, s.DiscardFinalModel = int(best), best == 0
+			if best > 0 && s.Objective.Name == "" {
 				d.errorf(e.at, "checkpoints.keep_best needs a metric to find the best trials; hint: add metric: {name: loss, goal: minimize}")
 			}
 		default:
 			d.reportUnknownKey(e, "checkpoints", []string{"keep_last", "keep_best"})
 		}
 	}
-	return k, discard
+}
+
+// KeepsBestEpochs reports whether trials keep the checkpoint of their best epoch. By default they do if that epoch is their result.
+func (s *Spec) KeepsBestEpochs() bool {
+	isRankedByBestEpoch := s.Objective.Name != "" && s.Aggregation(s.Objective.Name).UsesBestValue()
+	return s.CheckpointRetention.Best > 0 || (isRankedByBestEpoch && !s.DiscardFinalModel)
+}
+
+// KeepsBeatenModelsIfRoom reports whether no rule covers the models of beaten trials, so that they stay until their space is needed.
+func (s *Spec) KeepsBeatenModelsIfRoom() bool {
+	return !s.statesRetention && s.CheckpointRetention.Last == 0
 }
 
 // keepModelsOfGrid is for a sweep that leaves its objective to swath. The guess may be wrong, so a grid keeps all models, unless its file has a rule.

@@ -124,8 +124,8 @@ done
 	if got := points(t, "lost", "--coordinator", addr); !slices.Equal(got, want) {
 		t.Errorf("points %q, want every step once", got)
 	}
-	if steps := keptSteps(t, "lost", addr); len(steps) != 1 {
-		t.Errorf("the checkpoints of steps %v are kept, want only the output of the best trial", steps)
+	if steps := keptSteps(t, "lost", addr); !slices.Equal(steps, []int64{20, 10}) {
+		t.Errorf("the checkpoints of steps %v are kept, want only the last one and the best uploaded one", steps)
 	}
 }
 
@@ -253,6 +253,7 @@ func TestTheWinnersBestStoredSeedIsFetchedAndExtended(t *testing.T) {
 	file := harness.WriteTempFile(t, "s.yaml", `name: s
 method: grid
 metric: {name: loss, goal: minimize}
+checkpoints: {keep_last: 0}
 command: [sh, -c, 'echo loss=$(($1 * 10 + $2 - $3)); echo $1 $2 $3 >>$SWATH_CHECKPOINT_DIR/model', sh, '${x}', '${seed}', '${epochs}']
 parameters: {x: {values: [1, 2, 3, 4, 5, 6, 7]}, seed: {value: 0}, epochs: {value: 1}}
 `)

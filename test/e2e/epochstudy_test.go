@@ -31,7 +31,6 @@ metric: {name: val_acc, goal: maximize}
 parameters: {epochs: {values: [2, 4, 8]}}
 continue: epochs
 retries: 1
-checkpoints: {keep_best: 1, keep_last: 1}
 command: [sh, `+script+`, '${epochs}']
 claims:
   - {claim: It overfits., near: {train_acc: 1}, within: 0.05, noise: 0.001, at: {epochs: 8}}
@@ -75,11 +74,13 @@ func TestRereadKeepsWhatATrialInherited(t *testing.T) {
 func TestStudyOfAModelThatOverfits(t *testing.T) {
 	t.Parallel()
 	do, dir := epochStudy(t, "epoch=$epoch "), t.TempDir()
-	do("checkpoints", "get", "s/2", "--out", filepath.Join(dir, "last")).WantStderr(t, "--best` fetches that model")
+	do("checkpoints", "get", "s/2", "--out", filepath.Join(dir, "model")).WantStderr(t, "val_acc 0.78", "--last")
+	do("checkpoints", "get", "s/2", "--last", "--out", filepath.Join(dir, "last")).WantStderr(t, "--best` fetches that model")
 	do("checkpoints", "get", "s/2", "--best", "--out", filepath.Join(dir, "best"))
 	do("report", "s", "-o", filepath.Join(dir, "r.md"))
 	do("report", "s", "--where", "epochs < 8", "-o", filepath.Join(dir, "short.md"))
 	for _, c := range [][2]string{
+		{"model/last.pt", "2\n"},
 		{"last/last.pt", "8\n"},
 		{"best/last.pt", "2\n"},
 		{"r.md", "| It overfits. | supported |"}, // the sweep file does not list train_acc

@@ -37,7 +37,7 @@ func TestBestModelIsKeptOnThisMachine(t *testing.T) {
 	if b, err := os.ReadFile(filepath.Join(out, "model", "model")); string(b) != "weights 1\n" || err != nil {
 		t.Errorf("the best model is %q, %v", b, err)
 	}
-	swath("checkpoints", "get", "s/0", "--out", filepath.Join(out, "beaten")).Want(t, 2).WantStderr(t, "better trial")
+	swath("checkpoints", "get", "s/0", "--out", filepath.Join(out, "beaten")).Want(t, 0).WantStderr(t, "loss 2")
 
 	swath("artifacts", "get", "s/best", "--out", out).Want(t, 0)
 	swath("artifacts", "get", "s/best", "--out", out).Want(t, 0).WantStderr(t, "saved 0 of 1")

@@ -196,6 +196,7 @@ func TestHomesOnOneSharedDirectoryKeepEachOthersCheckpoints(t *testing.T) {
 method: grid
 metric: {name: loss, goal: minimize}
 parameters: {x: {values: [3, 1, 2]}}
+checkpoints: {keep_last: 0}
 command: [sh, -c, 'echo $0 >$SWATH_CHECKPOINT_DIR/model; echo loss=$0', "${x}"]
 `)
 	swath := func(home string, files int, args ...string) harness.Outcome {

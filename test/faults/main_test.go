@@ -7,7 +7,7 @@
 // best model, must exist with the right bytes on the coordinator, on a worker, or in a job's handover. A checkpoint may disappear only if:
 //
 //   - The script, or a later attempt, has saved another one.
-//   - Its trial has finished, and a better trial has replaced its model.
+//   - Its trial has finished, a better trial has replaced its model, and a disk was short of space.
 //   - The user ran rm or rerun --fresh, or reran a finished trial.
 //   - The coordinator was restored from a backup that does not contain it.
 //

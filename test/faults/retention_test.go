@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// retention tracks which saves swath must keep: the newest complete checkpoint of every unfinished trial, and the best model.
+// retention tracks which saves swath must keep: the newest complete checkpoint of every unfinished trial, and the best model. On disks
+// with room, it must keep every model.
 //
 // A lost checkpoint is hidden as soon as the next attempt saves one, which takes less than a second. So findMissing searches the disks
 // during every wait, even while the coordinator is down, and checkRetention later decides whether each deletion was allowed.
@@ -118,6 +119,13 @@ func (r *run) checkRetention() {
 		if models = r.bestModels(r.trials()); slices.Equal(models, before) {
 			r.t.Errorf("lost the best model: %s has no copy", models[0])
 			break
+		}
+	}
+	if len(r.mounts) == 0 && *faultReleased == "" { // the release deletes beaten models at once
+		for index, t := range trials {
+			if lost := r.missing(r.bestModels(map[int]trial{index: t})); len(lost) > 0 {
+				r.t.Errorf("lost a model although the disks have room: %s has no copy", lost[0])
+			}
 		}
 	}
 	for _, line := range l.errors {

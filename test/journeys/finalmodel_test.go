@@ -59,3 +59,27 @@ func TestFromASearchToTheFinalModel(t *testing.T) {
 			winner.Params["lr"], model.Seed, full, dir))
 	}
 }
+
+// overfittingScript is best in its second epoch, and waits there until the test has seen that checkpoint.
+const overfittingScript = `epoch=0
+for acc in 0.5 0.$1 0.6; do
+  epoch=$((epoch + 1)); echo $acc > "$SWATH_CHECKPOINT_DIR/epoch$epoch.pt"
+  printf '{"step": %d, "metrics": {"val_acc": %s}}\n{"step": %d, "checkpoint": "epoch%d.pt"}\n' $epoch $acc $epoch $epoch >> "$SWATH_REPORT"
+  while [ $epoch = 2 ] && [ ! -e ~/go$1 ]; do sleep 0.1; done
+done`
+
+// A script overfits. Without any option, the user gets the models with the ranked scores, even that of a beaten trial.
+func TestTheModelsOfAScriptThatOverfits(t *testing.T) {
+	t.Parallel()
+	laptop := newLab(t).laptop
+	laptop.write("project/train.sh", overfittingScript)
+	laptop.write("project/s.yaml", "name: s\nmethod: grid\ncommand: [sh, train.sh, '${x}']\nmetric: {name: val_acc, goal: maximize}\nparameters: {x: {values: [9, 7]}}\n")
+	run := laptop.start("swath run s.yaml --slots 2")
+	for index, x := range []int{9, 7} {
+		laptop.await(fmt.Sprintf(`swath checkpoints s --json | grep -q '"index":%d,.*"step":2,' && touch ~/go%d`, index, x))
+	}
+	run.Wait().Want(t, 0)
+	laptop.ok("swath checkpoints get s/best --out ~/best && grep -x 0.9 ~/best/epoch2.pt")
+	laptop.ok("swath checkpoints get s/1 --out ~/beaten && grep -x 0.7 ~/beaten/epoch2.pt")
+	laptop.ok("swath checkpoints get s/best --last --out ~/last && grep -x 0.6 ~/last/epoch3.pt")
+}

@@ -36,7 +36,7 @@ func TestAHardCodedOutputPath(t *testing.T) {
 			unpruned := strings.Replace(laptop.read("project/sweep.yaml"), "early_terminate:", "# early_terminate:", 1)
 			laptop.write("project/sweep.yaml", unpruned+line+"\n"+c.more)
 			left := laptop.read("project/checkpoints/net/model.json")
-			laptop.ok("swath plan sweep.yaml").WantStderr(t, "hidden from the trials", "checkpoints/net/model.json", "keep_last: 1")
+			laptop.ok("swath plan sweep.yaml").WantStderr(t, "hidden from the trials", "checkpoints/net/model.json")
 
 			l.allow(1)
 			run := laptop.start("swath run sweep.yaml --slots 1 --checkpoint-every 200ms")

@@ -1,0 +1,63 @@
+package files
+
+import (
+	"archive/tar"
+	"errors"
+	"io"
+	"maps"
+	"math"
+	"strings"
+
+	"swath/internal/lazyregexp"
+)
+
+// numberInName matches an epoch, a step or a score in the name of a file.
+var numberInName = lazyregexp.New(`-?\d+(\.\d+)?(e[-+]\d+)?`)
+
+// HaveSameFiles reports whether two checkpoints are known to have the same files, apart from numbers in their names. It does not matter
+// how many files share a name in that sense, because scripts add some with each epoch.
+func (fs *Files) HaveSameFiles(a, b string) bool {
+	names := [2]map[string]bool{{}, {}}
+	for i, digest := range []string{a, b} {
+		err := fs.eachFile(digest, func(name string, _ int64, _ io.Reader) error {
+			names[i][numberInName().ReplaceAllString(name, "0")] = true
+			return nil
+		})
+		if err != nil {
+			return false
+		}
+	}
+	return maps.Equal(names[0], names[1])
+}
+
+// eachFile calls do for each regular file of a checkpoint. Content that do leaves unread is skipped without reading it.
+func (fs *Files) eachFile(digest string, do func(name string, size int64, content io.Reader) error) error {
+	read, err := fs.OpenBlob(digest)
+	archive := tar.NewReader(io.NewSectionReader(blobReader(read), 0, math.MaxInt64))
+	for err == nil {
+		var h *tar.Header
+		if h, err = archive.Next(); errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			break
+		}
+		if name, isSaved := strings.CutPrefix(h.Name, "checkpoint/"); isSaved && h.Typeflag == tar.TypeReg { // see package bundle
+			err = do(name, h.Size, archive)
+		}
+	}
+	return err
+}
+
+// blobReader makes an [io.ReaderAt] of the result of [Files.OpenBlob].
+type blobReader func(offset int64, limit int) ([]byte, error)
+
+func (read blobReader) ReadAt(p []byte, offset int64) (n int, err error) {
+	for n < len(p) && err == nil {
+		var b []byte
+		if b, err = read(offset+int64(n), len(p)-n); len(b) == 0 && err == nil {
+			err = io.EOF
+		}
+		n += copy(p[n:], b)
+	}
+	return n, err
+}
