@@ -163,7 +163,7 @@ func TestExtendContinuesAReusedResult(t *testing.T) {
 		m.said()
 		w.submitReusing("t", 1, "", "")
 		synctest.Wait()
-		_, _, err := w.Extend(w.Context(), "t", []coordinator.Extension{{Changes: []string{"x=5"}}}, nil, sweeps.ContinueByDefault)
+		_, _, err := w.Extend(w.Context(), "t", []coordinator.Extension{{Changes: []string{"x=5"}}}, nil, sweeps.ContinueResume)
 		must(w.T, err)
 		m.wantSaid("start t/1#1 from step 1")
 	})

@@ -140,6 +140,7 @@ func (a *commands) printPlanNotes(ctx context.Context, f *sweepfile.File, opt pl
 	if least, b := f.Plan.FullLengthRunCap(), f.Spec.Budget; least > 0 && f.Spec.RunCap >= least {
 		a.Note("unless a trial gets there sooner, the last trials of run_cap promote the leader to %s=%s", b.Parameter, sweeps.FormatValue(b.Rungs[len(b.Rungs)-1]))
 	}
+	a.reportGuards(ctx, f)
 	data, _ := f.ScanData() // reportRejections has the error
 	for _, d := range data {
 		a.Note("%s", d.Summary())
@@ -148,6 +149,18 @@ func (a *commands) printPlanNotes(ctx context.Context, f *sweepfile.File, opt pl
 		if note != "" {
 			a.Note("%s", note)
 		}
+	}
+}
+
+// reportGuards says whether the pruner and the promotions have a guard.
+func (a *commands) reportGuards(ctx context.Context, f *sweepfile.File) {
+	file := f.Spec
+	// Compatibility: needed for protocol 1.
+	if len(file.GuardNotes()) > 0 && a.files.HasOlderCoordinator(ctx) {
+		file.RemoveDefaultGuards()
+	}
+	for _, note := range file.GuardNotes() {
+		a.Note("%s", note)
 	}
 }
 
