@@ -133,10 +133,9 @@ section_search() {
 	show "${search[@]}" --parallel 1 --methods random:30,optuna-tpe:5,tpe:30,bayes:20
 	show "${search[@]}" --parallel 8 --methods random:30,optuna-tpe:10,tpe:30,bayes:20
 	show "${search[@]}" --models $models/curves --trials 20 --seeds 8 \
-		--methods optuna-median,optuna-hyperband,optuna-halving,asha,hyperband,hyperband-bayes
+		--methods optuna-median,optuna-hyperband,optuna-halving,asha,asha-guard,hyperband,hyperband-bayes
 	show "${stopping[@]}" -methods bayes-full,bayes-stop,bayes-guard -seeds 32
-	show "${stopping[@]}" -methods asha -seeds 4
-	show "${stopping[@]}" -methods asha-guard,optuna-median,optuna-hyperband,optuna-halving,optuna-asha -seeds 12
+	show "${stopping[@]}" -methods asha,asha-guard,optuna-median,optuna-hyperband,optuna-halving,optuna-asha -seeds 12
 }
 
 section_checkpoints() {

@@ -1,49 +1,68 @@
 package coordinator
 
 import (
+	"maps"
 	"slices"
 
+	"swath/coordinator/files"
 	"swath/results/analysis"
 	"swath/sweeps"
+	"swath/sweeps/search"
 	"swath/sweeps/spec"
 )
 
 // A script that loads its weights, but counts its epochs from the beginning, trains longer after an interruption, and tends to win for
 // that. The worker sees it in the output. This file decides whether that voids the result, and the dispatcher discards or repeats the trial.
 
-// markIfOvertrained sets [sweeps.Outcome.Overtrained] and [sweeps.Outcome.Beaten]. If the trial cannot be read, it keeps the worker's warning.
+// markIfOvertrained sets [sweeps.Outcome.Overtrained] and [sweeps.Outcome.NeedsPlainRun]. A suspicion suffices to train a trial again, which
+// costs only time, but not to take its result. A trial with neither mark keeps the worker's warning.
 func (c *Coordinator) markIfOvertrained(ref sweeps.AttemptRef, out *sweeps.Outcome, metrics map[string]sweeps.Summary) {
 	if !out.Class.FinishesTrial() || out.Resumption == nil || !out.Resumption.Warnings.Has(sweeps.WarnDiscontinuous) {
 		return
 	}
-	file, _ := c.currentSpec(ref.Sweep)
-	stored, _ := c.TrialsAt(ref.Sweep, []int64{ref.Index})
-	if file == nil || len(stored) == 0 {
+	file, t, winners, err := c.readTrialAndWinners(ref.TrialKey)
+	if err != nil {
+		c.cfg.Log.Warn("cannot check whether a trial has trained too long", "attempt", ref, "err", err)
 		return
 	}
-	t := *stored[0]
 	t.State, t.Outcome, t.Metrics = sweeps.TrialFinished, *out, metrics
+	objectives := file.Objectives()
 	isContinuation := t.BuildsOnParent() || file.Continue != "" || file.ChangesParametersDuringTraining()
-	_, isRanked := metrics[file.Objective.Name]
-	if isContinuation || !isRanked || file.TrainTime > 0 { // with train_time, all trials train equally long
+	if isContinuation || len(objectives) == 0 || file.TrainTime > 0 { // with train_time, all trials train equally long
 		return
 	}
-	out.Overtrained, out.Beaten = true, c.isBeaten(file, &t)
+
+	// The worker cannot know the full length unless a parameter has it, but another trial shows it.
+	count := func(t *sweeps.Trial) int64 { return t.Metrics[objectives[0].Name].Count }
+	plain := slices.IndexFunc(winners, func(w *sweeps.Trial) bool {
+		return w.Outcome.OK() && maps.Equal(search.LengthParameters(w.Params), search.LengthParameters(t.Params))
+	})
+	hasTrainedOnlyTheRest := plain >= 0 && out.OK() && count(t) < count(winners[plain])
+	if count(t) == 0 || hasTrainedOnlyTheRest {
+		return
+	}
+	out.Overtrained = out.Resumption.Loaded && out.OK() && plain >= 0
+
+	// The winner also depends on a trial that counts toward a mean, a promotion or the comparison with the baseline.
+	standsAlone := file.TrialsPerConfiguration() <= 1 && !t.Origin.Kind.AddsSeed() && !file.Method.Promotes() && !file.IsBaseline(t.Params)
+	ranking := analysis.Rank(file, c.toResultRows(file, append(winners, t)))
+	out.NeedsPlainRun = !standsAlone || slices.Contains(winnersOf(ranking, file).all, t.Index)
 }
 
-// isBeaten reports whether a trial loses against the present winners. One that counts toward a mean, a promotion or the comparison with the
-// baseline never does, because the winner depends on it in any case.
-func (c *Coordinator) isBeaten(file *spec.Spec, t *sweeps.Trial) bool {
-	standsAlone := file.TrialsPerConfiguration() <= 1 && !t.Origin.Kind.AddsSeed() && !file.Method.Promotes() && !file.IsBaseline(t.Params)
-	sw, err := c.store.Sweep(string(t.Sweep))
-	if err != nil || !standsAlone {
-		return false
+// readTrialAndWinners returns a sweep's file, a copy of one of its trials, and its winning trials.
+func (c *Coordinator) readTrialAndWinners(key sweeps.TrialKey) (*spec.Spec, *sweeps.Trial, []*sweeps.Trial, error) {
+	sw, t, err := files.ReadRecords(c.store, key)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	parsed, err := c.specs.get(sw)
+	if err != nil {
+		return nil, nil, nil, err
 	}
 	indices, err := c.winningTrials(sw)
 	if err != nil {
-		return false
+		return nil, nil, nil, err
 	}
 	winners, err := c.TrialsAt(sw.ID, indices)
-	ranking := analysis.Rank(file, c.toResultRows(file, append(winners, t)))
-	return err == nil && !slices.Contains(winnersOf(ranking, file).all, t.Index)
+	return parsed.spec, new(*t), winners, err
 }

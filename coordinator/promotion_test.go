@@ -16,7 +16,11 @@ import (
 // may end the coordinator.
 func promotions(t *testing.T, method string, restart func(trial int) bool) (trials []string) {
 	bubble(t, func(w *world) {
-		source := fmt.Appendf(nil, "name: s\nmethod: %s\nseed: 4\nmetric: {name: loss}\ncommand: [x]\nbudget: epochs\nrun_cap: 30\nparameters: {epochs: {min: 1, max: 9}, x: {min: 0.0, max: 1.0}}", method)
+		budget := "{parameter: epochs, resume: true}"
+		if method == "pbt" {
+			budget = "epochs"
+		}
+		source := fmt.Appendf(nil, "name: s\nmethod: %s\nseed: 4\nmetric: {name: loss}\ncommand: [x]\nbudget: %s\nrun_cap: 30\nparameters: {epochs: {min: 1, max: 9}, x: {min: 0.0, max: 1.0}}", method, budget)
 		if _, err := w.Submit(w.Context(), sweeps.Submission{ID: "s", File: "s.yaml", Source: source}); err != nil {
 			w.Fatal(err)
 		}
@@ -60,7 +64,7 @@ func promotions(t *testing.T, method string, restart func(trial int) bool) (tria
 		if err != nil {
 			w.Fatal(err)
 		}
-		output := fmt.Sprintf("%d at %d", best.Index, best.Checkpoints[0].Step)
+		output := fmt.Sprintf("%d at %d best", best.Index, best.Checkpoints[0].Step)
 		w.wantKept("s", output) // no trial continues from the others any more
 		w.restart()
 		w.wantKept("s", output)

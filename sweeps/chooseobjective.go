@@ -48,7 +48,7 @@ func ChooseObjective(trials func(visit func(*Trial) bool) error, isSearch bool) 
 	}
 	if !slices.ContainsFunc(c.Likely, isHeldOutMetric) {
 		c.Undirected = slices.DeleteFunc(slices.Clone(c.Printed), func(name string) bool {
-			return !isHeldOutMetric(name) || IsSpeedMetric(name) || isCountOrSetting(name, c.Trial.Metrics[name].Last)
+			return !isHeldOutMetric(name) || IsSpeedMetric(name) || isCountOrSetting(name, c.Trial.Metrics[name])
 		})
 	}
 	// A search cannot change its objective later, and a trial that ends early may have given up before its validation.
@@ -65,14 +65,16 @@ func isHeldOutMetric(metric string) bool {
 }
 
 var countWords = strings.Fields(`n num count size step steps epoch epochs iter iters iteration iterations samples examples images items rows
-	tokens batches episodes len length lengths`)
+	tokens batches episodes len length lengths minutes mins hours mem memory bytes mb mib gb gib`)
 
 // isCountOrSetting reports whether a metric with the label of a data split is no score, such as val_samples=500, val=500 or val_ratio=0.1.
-func isCountOrSetting(name string, value float64) bool {
+func isCountOrSetting(name string, values Summary) bool {
 	words := strings.Split(NameWithoutSplit(name), "_")
 	last := words[len(words)-1]
-	isWhole := value > 1 && value == float64(int64(value))
+	isWhole := values.Last > 1 && values.Last == float64(int64(values.Last))
+	isConstant := values.Count > 1 && values.Min == values.Max
+	mayBeCount := isConstant || strings.HasSuffix(last, "s") || slices.Contains([]string{"", "set", "data", "dataset", "total", "correct"}, last)
 	isCount := slices.Contains(countWords, last) || words[0] == "n" || words[0] == "num"
 	isSetting := !slices.ContainsFunc(words, func(word string) bool { return !slices.Contains(settingWords, word) })
-	return isCount || isSetting || (isWhole && slices.Contains([]string{"", "set", "data", "dataset", "total", "correct"}, last))
+	return isCount || isSetting || (isWhole && mayBeCount)
 }

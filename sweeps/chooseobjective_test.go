@@ -21,6 +21,8 @@ func TestATrainingScoreIsNotChosenOverAHeldOutOne(t *testing.T) {
 		"loss=0.1 grad_norm=2.5":                      "loss",
 		"loss=0.1 val_time=2.5 eval_steps_per_sec=3":  "loss",
 		"loss=0.1 val_samples=500 n_val=500 val=500":  "loss",
+		"loss=0.1 val_graphs=300 eval_minutes=0.5":    "loss",
+		"loss=0.1 val_mem_gb=1.5":                     "loss",
 		"loss=0.1 val_ratio=0.1 test_size=0.2":        "loss",
 		"reward=3.5 eval/mean_episode_length=200.125": "reward",
 	} {

@@ -9,6 +9,8 @@ import (
 type Resumption struct {
 	// Stalled says that the attempt failed before it reported a metric or saved a checkpoint.
 	Stalled bool `json:"stalled,omitempty"`
+	// Loaded says, with [WarnDiscontinuous], that the output shows that the script loaded its checkpoint. Otherwise it only may have.
+	Loaded bool `json:"loaded,omitempty"`
 	// Local says that the attempt resumed from an [UnsentCheckpoint] directory of its worker, and not from the coordinator's checkpoint.
 	Local bool `json:"local,omitempty"`
 	// Unrestored says that the script did not start, because the worker could not restore the checkpoint. If no worker can, because

@@ -14,8 +14,8 @@ import (
 
 // epochMethods has the methods that are measured in epochs instead of trials. Each has its part of a sweep file.
 var epochMethods = map[string]map[string]any{
-	"asha":            {"method": "asha", "budget": map[string]any{"parameter": "epochs", "guard": false}},
-	"asha-guard":      {"method": "asha", "budget": map[string]any{"parameter": "epochs"}},
+	"asha":            {"method": "asha", "budget": map[string]any{"parameter": "epochs"}},
+	"asha-guard":      {"method": "asha", "budget": map[string]any{"parameter": "epochs", "guard": true}},
 	"bayes-full":      {"method": "bayes"},
 	"bayes-stop":      {"method": "bayes", "early_terminate": map[string]any{"type": "asha", "guard": false}},
 	"bayes-guard":     {"method": "bayes", "early_terminate": map[string]any{"type": "asha"}},

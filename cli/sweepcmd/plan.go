@@ -140,7 +140,7 @@ func (a *commands) printPlanNotes(ctx context.Context, f *sweepfile.File, opt pl
 	if least, b := f.Plan.FullLengthRunCap(), f.Spec.Budget; least > 0 && f.Spec.RunCap >= least {
 		a.Note("unless a trial gets there sooner, the last trials of run_cap promote the leader to %s=%s", b.Parameter, sweeps.FormatValue(b.Rungs[len(b.Rungs)-1]))
 	}
-	a.reportGuards(ctx, f)
+	a.reportGuard(ctx, f.Spec)
 	data, _ := f.ScanData() // reportRejections has the error
 	for _, d := range data {
 		a.Note("%s", d.Summary())
@@ -152,15 +152,16 @@ func (a *commands) printPlanNotes(ctx context.Context, f *sweepfile.File, opt pl
 	}
 }
 
-// reportGuards says whether the pruner and the promotions have a guard.
-func (a *commands) reportGuards(ctx context.Context, f *sweepfile.File) {
-	file := f.Spec
+// reportGuard says whether the pruner has the guard.
+func (a *commands) reportGuard(ctx context.Context, file *spec.Spec) {
 	// Compatibility: needed for protocol 1.
-	if len(file.GuardNotes()) > 0 && a.files.HasOlderCoordinator(ctx) {
-		file.RemoveDefaultGuards()
+	if _, isOn := spec.Guard(file.EarlyTerminate); isOn && a.files.HasOlderCoordinator(ctx) {
+		file.RemoveDefaultGuard()
 	}
-	for _, note := range file.GuardNotes() {
-		a.Note("%s", note)
+	if applies, isOn := spec.Guard(file.EarlyTerminate); isOn {
+		a.Note("early_terminate has the guard, so it stops only trials that cannot catch up")
+	} else if applies {
+		a.Note("early_terminate has no guard, so it also stops trials that would catch up")
 	}
 }
 

@@ -80,7 +80,7 @@ func (s *stateStore) migrateSweep(tx *bbolt.Tx, number []byte, sw *sweeps.Sweep)
 	sw = spec.DisableIgnoredKeys(sw, former.Features, first)
 
 	if file, err := spec.Parse(sw.Source, sw.File); err == nil {
-		sw.Unguarded = file.RemoveDefaultGuards()
+		sw.Unguarded = file.RemoveDefaultGuard()
 		sw.ResumesPromotions = file.Budget != nil && !file.Budget.Resume && !file.Budget.ResumeStated
 		hasReadOutput := sw.DispatchedTrials > 0 && file.RunsScript() && len(file.OutputRules()) > 0
 		if hasReadOutput && !slices.Contains(former.Features, "final-values") {

@@ -6,31 +6,56 @@ import (
 	"swath/sweeps"
 )
 
-const overtrainedMessage = "trained longer than a plain run, because it got its checkpoint and then trained for the full length"
+// overtraining is what becomes of a finished trial that may have trained longer than a plain run.
+type overtraining int
 
-// discardOvertrainedResult takes the result of a trial that has just finished out of the ranking, as a user's discard does. Unless it is
-// beaten, the trial runs again from the beginning, but only once, because the repeat may be interrupted too.
-func (s *State) discardOvertrainedResult(sw *sweep, t *sweeps.Trial, isBeaten bool) {
+const (
+	resultCounts overtraining = iota
+	trainsAgain
+	isBeaten     // and not ranked
+	mightHaveWon // but it is not ranked, and cannot train again
+)
+
+// overtrainedMessage marks the outcome of such an attempt, unless its result counts.
+const overtrainedMessage = "got its checkpoint, and then seemed to train for the full length again"
+
+// judgeOvertraining lets a trial train again only once, because the repeat may be interrupted too.
+func (sw *sweep) judgeOvertraining(t *sweeps.Trial, out sweeps.Outcome) overtraining {
 	wasRepeated := slices.ContainsFunc(t.Past, func(a sweeps.PastAttempt) bool { return a.Outcome.Message == overtrainedMessage })
 	mayRun := sw.State != sweeps.SweepCancelling && !sw.startsNoNewTrials()
+	switch {
+	case !out.Class.FinishesTrial(): // its retry has kept an earlier crash
+		return resultCounts
+	case out.NeedsPlainRun && !wasRepeated && mayRun:
+		return trainsAgain
+	case out.Overtrained && out.NeedsPlainRun:
+		return mightHaveWon
+	case out.Overtrained:
+		return isBeaten
+	}
+	return resultCounts
+}
+
+// discardOvertrainedResult takes the result of a trial that has just finished out of the ranking, as a user's rerun or discard does.
+func (s *State) discardOvertrainedResult(sw *sweep, t *sweeps.Trial, verdict overtraining) {
 	t.Outcome.Message, t.Metrics = overtrainedMessage, nil
 	warning := sweeps.Warning{
 		Kind:    sweeps.WarnOvertrained,
-		Problem: "is not ranked: it " + overtrainedMessage,
-		Fix:     "make the script continue counting from the step of its checkpoint",
+		Problem: "is not ranked, because it loaded its checkpoint, and then trained for the full length again",
+		Fix:     "make the script load its checkpoint, and continue counting from its step",
 	}
 	s.withdrawWarning(sw, t, sweeps.WarnOvertrained)
-	if !isBeaten && !wasRepeated && mayRun {
+	if verdict == trainsAgain {
 		s.requeueForRerun(sw, t, false)
 		t.Trained = 0
-		warning.Problem = "got another attempt without a checkpoint: it had " + overtrainedMessage
+		warning.Problem = "got another attempt from the beginning, because it may have trained longer than a plain run after an interruption"
 	} else {
 		s.setTrialState(sw, t, sweeps.TrialCancelled)
 		removeFromBestCheckpoints(sw.Sweep, t.Index)
 		s.withdrawWarning(sw, t, sweeps.WarnDiscontinuous)
-		if !isBeaten { // the winner may be another one for that
-			warning.Kind = sweeps.WarnDiscontinuous
-		}
+	}
+	if verdict == mightHaveWon { // that affects the results
+		warning.Kind = sweeps.WarnDiscontinuous
 	}
 	s.warn(sw, t, warning)
 }

@@ -73,12 +73,12 @@ def early_terminate_for(pruner: BasePruner) -> dict[str, Any] | None:
         return None
     if name in ("MedianPruner", "PercentilePruner") and pruner._percentile == 50:
         trials, values = max(pruner._n_startup_trials, pruner._n_min_trials), pruner._n_warmup_steps + 1
-        return {"type": "median", "min_trials": int(trials), "min_iter": int(values), "guard": False}
+        return {"type": "median", "min_trials": int(trials), "min_iter": int(values)}
     if name in ("SuccessiveHalvingPruner", "HyperbandPruner"):
         eta, first = int(pruner._reduction_factor), int(pruner._min_resource or 1)
         first *= eta ** int(getattr(pruner, "_min_early_stopping_rate", 0))
         # Hyperband's brackets protect slow starters, as the guard does.
-        return {"type": "asha", "eta": eta, "min_iter": first + 1, "guard": name[0] == "H"}
+        return {"type": "asha", "eta": eta, "min_iter": first + 1, **({"guard": True} if name[0] == "H" else {})}
     hint = "pass early_terminate=None to run without pruning"
     if name != "WilcoxonPruner":  # its steps are separate problems, and no learning curve
         hint += ', or choose a rule, such as early_terminate={"type": "median"}'

@@ -31,6 +31,7 @@ from ._program import Error, HomeOrCoordinator, run_binary
 from ._progress import Progress
 
 _DEFAULT_EARLY_TERMINATE = {"type": "median", "min_trials": 5, "min_iter": 1}  # which every objective gets
+_RULE_DEFAULTS = {"guard": False}  # Optuna's pruners are the textbook rules
 _EXIT_UNAVAILABLE = 3  # the exit code if the coordinator cannot be reached
 _announced: weakref.WeakKeyDictionary[Any, str] = weakref.WeakKeyDictionary()  # by study
 IsRemoteAndSSHLogin = tuple[bool, str]
@@ -44,6 +45,7 @@ class _StartState(TypedDict):
     keys: dict[str, Any]  # of the sweep file
     plan: TicketPlan | None
     constrained: bool
+    rule_defaults: dict[str, Any]  # of the `early_terminate` that replaces the study's pruner
 
 
 class _JournalEntry(TypedDict, total=False):
@@ -258,6 +260,7 @@ class _SweepPlan:
             "keys": keys,
             "plan": None,
             "constrained": self._is_constrained(before),
+            "rule_defaults": _RULE_DEFAULTS,
         }
         if trials != 0 and method in _samplers.ADAPTIVE and (earlier := self._find_or_import_warm_start_sweeps(name)):
             keys["warm_start"] = earlier
@@ -307,7 +310,11 @@ class _SweepPlan:
         )
         with _pickled_as_current_study(study):
             command, home = "submit" if "coordinator" in options.place else "run", options.place.get("home", "")
-            return Call(command, objective, None, keys, home)
+            call = Call(command, objective, None, keys, home)
+        if self._translates_pruner and call.spec.get("early_terminate"):
+            # Compatibility: needed for data of releases up to a32d2f38.
+            call.spec["early_terminate"] = start.get("rule_defaults", {}) | call.spec["early_terminate"]
+        return call
 
     def announce_method_and_pruner(self) -> None:
         """Print once per study what replaces its sampler and its pruner."""
@@ -318,7 +325,8 @@ class _SweepPlan:
         if self._runs_pruner:
             text += f", and keeps {pruner}"
         elif self._rule:
-            text += f", and prunes with early_terminate={json.dumps(self._rule)} in place of {pruner}"
+            rule = _RULE_DEFAULTS | self._rule if self._translates_pruner else self._rule
+            text += f", and prunes with early_terminate={json.dumps(rule)} in place of {pruner}"
             if any(trial.intermediate_values for trial in self.study.get_trials(deepcopy=False)):
                 text += "; it does not compare with the trials of earlier calls, so it prunes less at first"
         elif len(self.study.directions) == 1:

@@ -177,6 +177,9 @@ func (c *Conclusion) setEarlyRankWarningFromBudgets() {
 		}
 	}
 	fix := "raise the minimum of " + c.roles.budgetParams[0]
+	if c.file.Method == spec.ASHA && !c.file.Budget.Guard {
+		fix = "set `guard: true` in `budget`, or " + fix
+	}
 	c.EarlyRankWarning = earlyRankWarning(list, c.namer.displayName(c.roles.budgetParams[0])+" "+results.FormatNumber(smallest), fix)
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"swath/internal/testutil"
 	"swath/sweeps"
@@ -87,19 +88,23 @@ func TestGuardWaitsForACompleteTrial(t *testing.T) {
 	}
 }
 
-func TestRunningTrialLeadsOnceHalfOfTheTimeHasPassed(t *testing.T) {
+func TestRunningTrialLeadsOnceOneHasTrainedForHalfOfTheTime(t *testing.T) {
+	diverged := append(straight(2, 1)[:8], sweeps.Point{Step: 9, Value: math.NaN()})
 	for name, c := range map[string]struct {
 		leader, curve []sweeps.Point
+		halfTime      time.Duration
 		want          int64
 	}{
-		"a stuck trial":                  {straight(2, 1), straight(9, 9), 2},
-		"one that needs twice the steps": {straight(2, 1), straight(9, 5), 0},
-		"a leader that has diverged":     {append(straight(2, 1)[:8], sweeps.Point{Step: 9, Value: math.NaN()}), straight(9, 9), 0},
+		"a stuck trial":                  {straight(2, 1), straight(9, 9), 8 * time.Minute, 2},
+		"one that needs twice the steps": {straight(2, 1), straight(9, 5), 8 * time.Minute, 0},
+		"a leader that has diverged":     {diverged, straight(9, 9), 8 * time.Minute, 0},
+		"a leader that began late":       {straight(2, 1), straight(9, 9), 9 * time.Minute, 0},
 	} {
 		p := NewPruner(guardedASHA)
-		p.isOverdue = true
+		p.halfTime = c.halfTime
 		p.Begin(0, named("running"))
-		for _, point := range c.leader {
+		for i, point := range c.leader {
+			point.Time = time.Unix(int64(60*i), 0)
 			p.Report(0, point)
 		}
 		if got := train(p, 1, named(name), c.curve); got != c.want {

@@ -1,6 +1,10 @@
 package search
 
-import "swath/sweeps"
+import (
+	"time"
+
+	"swath/sweeps"
+)
 
 // Pruners has one [Pruner] for each problem of a sweep (see [TrialInfo]), because the learning curves of different datasets are not
 // comparable. Its methods are those of the trial's own pruner.
@@ -9,8 +13,8 @@ type Pruners struct {
 	criteria  Criteria
 	byProblem map[string]*Pruner
 	problems  map[int64]string // by trial
-	// IsOverdue says that half of the sweep's hard time limit has passed; see guard.go.
-	IsOverdue bool
+	// HalfTime is half of the sweep's hard time limit, once that much has passed, and otherwise 0; see guard.go.
+	HalfTime time.Duration
 }
 
 // NewPruners returns pruners that apply a rule.
@@ -44,7 +48,7 @@ func (p *Pruners) End(trial int64, complete bool) { p.prunerOf(trial).End(trial,
 // Report calls [Pruner.Report].
 func (p *Pruners) Report(trial int64, point sweeps.Point) Verdict {
 	pruner := p.prunerOf(trial)
-	pruner.isOverdue = p.IsOverdue
+	pruner.halfTime = p.HalfTime
 	return pruner.Report(trial, point)
 }
 

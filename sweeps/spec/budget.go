@@ -171,7 +171,7 @@ var budgetKeys = map[Method][]string{
 func (d *decoder) decodeBudget(s *Spec, n *yaml.Node) *Budget {
 	b := &Budget{Eta: 3, Sampler: Random, Resume: s.Method == PBT || s.Trainer != "", Population: 8, Passes: 1}
 	if s.Method == ASHA {
-		b.Sampler, b.Guard = Bayes, true
+		b.Sampler = Bayes
 	}
 	keys := budgetKeys[s.Method]
 	if keys == nil {

@@ -3,6 +3,7 @@
 package e2e_test
 
 import (
+	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -112,6 +113,35 @@ func TestInterruptedTrialThatTrainsLonger(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Neither script trains too long, although its output gives that impression.
+func TestInterruptedTrialKeepsAResultThatMayBeRight(t *testing.T) {
+	t.Parallel()
+	const keys = "method: grid\nretries: 1\nretry_delay: 1ms\nparameters: {weights: {value: '${resume}'}, x: {values: [60, 100]}}"
+	for name, edit := range map[string]*strings.Replacer{
+		"it counts its remaining epochs from 1": strings.NewReplacer("in 1 2 3;", "in $([ -z \"$weights\" ] && echo 1 2 3 || echo 1);"),
+		"it starts over with another seed":      strings.NewReplacer("read loss < $weights", "loss=$((x + 3))"),
+	} {
+		p := newPlainRuns(t, keys, edit.Replace(overtraining("1")))
+		p.do("run FILE --slots 1")
+		if o := p.do("results s --format csv --columns index,state,attempts"); !strings.Contains(o.Out, "1,finished,2\n") {
+			t.Errorf("%s:\n%s", name, o.Transcript())
+		}
+	}
+}
+
+func TestTrialThatTrainedLongerIsNotOnTheParetoFront(t *testing.T) {
+	t.Parallel()
+	p := newPlainRuns(t, "method: grid\nretries: 1\nretry_delay: 1ms\nmetrics: [{name: loss, goal: minimize}, {name: size, goal: minimize}]\n"+
+		"parameters: {weights: {value: '${resume}'}, x: {values: [95, 100]}}", overtraining("1")+"\necho size=1")
+	source, err := os.ReadFile(p.file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.file = harness.WriteTempFile(t, "s.yaml", strings.Replace(string(source), "metric: {name: loss, goal: minimize}\n", "", 1))
+	p.do("run FILE --slots 1")
+	p.do("results s --pareto --format csv --columns index,loss").WantStdout(t, "loss\n0,65\n")
 }
 
 func TestUserAcceptsATrialThatTrainedLonger(t *testing.T) {

@@ -21,7 +21,7 @@ func TestPromotionsOfAKilledCoordinator(t *testing.T) {
 seed: 3
 metric: {name: test_accuracy, goal: maximize}
 trainer: vit
-budget: epochs
+budget: {parameter: epochs, resume: true}
 run_cap: 9
 parameters:
   epochs: {min: 1, max: 9}

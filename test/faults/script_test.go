@@ -30,7 +30,7 @@ var kinds = []sweep{
 	{kind: "grid", grid: []int{9, 3, 5, 7, 1, 6, 12, 4}, keys: `"method": "grid", "parameters": {"x": X, "epochs": {"value": 6}}`},
 	{kind: "settle", grid: []int{4, 5, 6, 12}, keys: `"method": "grid", "repeat": 2, "settle": {"within": 15, "max_seeds": 4},
 		"parameters": {"x": X, "epochs": {"value": 4}}`},
-	{kind: "asha", runCap: 14, keys: `"method": "asha", "budget": {"parameter": "epochs", "eta": 2, "guard": true},
+	{kind: "asha", runCap: 14, keys: `"method": "asha", "budget": {"parameter": "epochs", "eta": 2, "guard": true, "resume": true},
 		"parameters": {"x": {"min": 0, "max": 39}, "epochs": {"min": 2, "max": 8}}`},
 	{kind: "guard", grid: []int{5, 7, 9, 3, 20, 30}, keys: `"method": "grid", "repeat": 2,
 		"early_terminate": {"type": "median", "min_iter": 2, "min_trials": 2, "guard": true}, "parameters": {"x": X, "epochs": {"value": 8}}`},

@@ -114,7 +114,7 @@ func (k sweepKind) allowsOpenMetric() bool {
 var sweepKinds = []sweepKind{
 	{"method: bayes", "{value: 3}", 12, false},
 	{"method: grid\ncontinue: epochs", "{values: [2, 4]}", 0, true},
-	{"method: asha\nbudget: {parameter: epochs, eta: 2}", "{min: 1, max: 4}", 10, false},
+	{"method: asha\nbudget: {parameter: epochs, eta: 2, resume: true}", "{min: 1, max: 4}", 10, false},
 	{"method: grid", "{value: 3}", 0, true},
 	{"method: grid\nrepeat: 2", "{value: 3}", 0, true},
 	{"method: random\nretries: 1\nretry_delay: 100ms", "{value: 3}", 6, false},

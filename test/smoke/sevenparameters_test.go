@@ -33,7 +33,7 @@ func TestSevenParameters(t *testing.T) {
 		t.Fatal(err)
 	}
 	harness.RunInProcess(t, "run", filepath.Join(project, "sweep.yaml"), "--slots", "1", "--http", "off").Want(t, 1)
-	harness.RunInProcess(t, "extend", "finetune/best", "finetune/11", "ensemble_size=2", "--fresh", "--slots", "1", "--http", "off").Want(t, 1)
+	harness.RunInProcess(t, "extend", "finetune/best", "finetune/11", "ensemble_size=2", "--slots", "1", "--http", "off").Want(t, 0)
 
 	liveView := regexp.MustCompile(`(?s)^.*\x1b\[J\n?`)
 	user := regexp.MustCompile(`extend by [^,]+`)

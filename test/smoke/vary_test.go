@@ -64,7 +64,7 @@ func TestResultsSayIfAnEquallyLikelyObjectivePrefersAnotherWinner(t *testing.T) 
 func TestAGridNamesTheUntriedValuesOfItsLine(t *testing.T) {
 	t.Parallel()
 	p := newTuningProject(t, "loss")
-	const extend = "extend t --best 1 lr=0.01 --fresh"
+	const extend = "extend t --best 1 lr=0.01"
 	p.swath("run --vary lr=0.2,0.3 -- LR=0.01 sh t.sh").Want(t, 0).WantStdout(t, "2 finished", "swath "+extend)
 	if o := p.swath(extend).Want(t, 0).WantStdout(t, "best trial: 2"); strings.Contains(o.Out, "untried") {
 		t.Errorf("the values are still called untried:\n%s", o.Out)

@@ -9,6 +9,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
 	"swath/results/analysis"
 	"swath/test/harness"
 )
@@ -17,6 +20,16 @@ import (
 type scoredWinner struct {
 	BestTrial int64 `json:"best_trial"`
 	Score     analysis.Score
+}
+
+// equals allows for the last bits of a sum, which depend on the order of the trials.
+func (w scoredWinner) equals(other scoredWinner) bool {
+	isSameKind := w.BestTrial == other.BestTrial && w.Score.Count == other.Score.Count && w.Score.Basis == other.Score.Basis && w.Score.Lost == other.Score.Lost
+	return isSameKind && isSameNumber(w.Score.Value, other.Score.Value) && isSameNumber(w.Score.CI, other.Score.CI)
+}
+
+func isSameNumber(a, b analysis.NullFloat) bool {
+	return cmp.Equal(float64(a), float64(b), cmpopts.EquateApprox(1e-10, 1e-12), cmpopts.EquateNaNs())
 }
 
 // scoredSummary is a summary in JSON.
@@ -62,11 +75,12 @@ func (c *contest) checkScores(printed string) {
 	releasedRows := decodeLines[struct{ Rows []releasedRow }](c.t, compared)[0].Rows
 	for _, w := range winners {
 		for what, got := range outputs {
-			if !slices.Contains(got, w) {
+			if !slices.ContainsFunc(got, w.equals) {
 				c.t.Errorf("%s has %#v, want %#v", what, got, w)
 			}
 		}
-		if !slices.Contains(releasedRows, releasedRow{w.Score.Value, w.Score.CI}) {
+		hasScore := func(r releasedRow) bool { return isSameNumber(r.Mean, w.Score.Value) && isSameNumber(r.CI, w.Score.CI) }
+		if !slices.ContainsFunc(releasedRows, hasScore) {
 			c.t.Errorf("the rows of compare have %v, want %v", releasedRows, w.Score)
 		}
 	}

@@ -133,8 +133,16 @@ func (at *Attempt) warnOfRestart(r restoreRecord, out sweeps.Outcome, read exec.
 	case slices.ContainsFunc(curves, isRemainder):
 		at.warn(sweeps.WarnRestarted, "counted its remaining epochs from the beginning after it resumed, so its earlier values were replaced", continueCountingHint)
 	default:
-		at.warn(sweeps.WarnDiscontinuous, "may have trained longer than a plain run: it got its checkpoint, and then counted its steps from the beginning", continueCountingHint)
+		at.warnOfLongerTraining("it got its checkpoint, and then counted its steps from the beginning", slices.ContainsFunc(curves, resumedCurve.startsFromTrainedModel))
 	}
+}
+
+// warnOfLongerTraining reports what was observed, and whether the output shows that the script has loaded its checkpoint.
+func (at *Attempt) warnOfLongerTraining(observed string, hasLoaded bool) {
+	at.warn(sweeps.WarnDiscontinuous, "may have trained longer than a plain run: "+observed, continueCountingHint)
+	at.uploader.mu.Lock()
+	defer at.uploader.mu.Unlock()
+	at.hasLoadedCheckpoint = hasLoaded
 }
 
 // resumeHint says how to make a script resume that counted from the beginning.
@@ -157,8 +165,7 @@ func (at *Attempt) warnOfWrongLength(r restoreRecord, read exec.Position) {
 	}
 	c := at.resumedCurveOf(objective, r, read)
 	if length, end := c.extraTrainingLength(params); length != "" {
-		at.warn(sweeps.WarnDiscontinuous,
-			fmt.Sprintf("may have trained longer than a plain run: after it resumed, it counted up to %.10g, although %s=%.10g", end, length, params[length]), continueCountingHint)
+		at.warnOfLongerTraining(fmt.Sprintf("after it resumed, it counted up to %.10g, although %s=%.10g", end, length, params[length]), true)
 		return
 	}
 	var observed string
@@ -170,7 +177,7 @@ func (at *Attempt) warnOfWrongLength(r restoreRecord, read exec.Position) {
 	switch {
 	case observed == "": // the length looks right
 	case at.mayHaveLoadedCheckpoint(r, c):
-		at.warn(sweeps.WarnDiscontinuous, "may have trained longer than a plain run: "+observed, continueCountingHint)
+		at.warnOfLongerTraining(observed, c.startsFromTrainedModel())
 	default:
 		at.warn(sweeps.WarnRestarted, "did not resume from its checkpoint: "+observed, r.resumeHint(false))
 	}

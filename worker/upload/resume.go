@@ -145,7 +145,7 @@ func (at *Attempt) Resumption(out sweeps.Outcome, read exec.Position) *sweeps.Re
 	if !stalled && len(at.warnings) == 0 {
 		return nil
 	}
-	return &sweeps.Resumption{Stalled: stalled, Local: r.Local != "", Warnings: slices.Clone(at.warnings)}
+	return &sweeps.Resumption{Stalled: stalled, Loaded: at.hasLoadedCheckpoint, Local: r.Local != "", Warnings: slices.Clone(at.warnings)}
 }
 
 // warnOfBadResume warns about the ways in which an attempt did not continue from its checkpoint.

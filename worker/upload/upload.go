@@ -158,6 +158,7 @@ type Attempt struct {
 	failure                      string          // why the latest checkpoint did not reach the coordinator; empty if it did
 	signalTime, endTime          time.Time       // when SIGTERM was sent, if that is known, and when the last process had ended
 	warnings                     []sweeps.Warning
+	hasLoadedCheckpoint          bool // see [sweeps.Resumption.Loaded]
 	outputHint                   sweeps.Hint
 	unsentWork                   unsentWork
 	ran                          bool               // the script may have run

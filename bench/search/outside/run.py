@@ -32,8 +32,8 @@ METHODS: dict[str, dict[str, Any]] = {
     "bayes-guard": {"method": "bayes", "early_terminate": {"type": "asha"}},
     "grid-stop": {"method": "grid", "early_terminate": {"type": "asha", "guard": False}},
     "grid-guard": {"method": "grid", "early_terminate": {"type": "asha"}},
-    "asha": {"method": "asha", "budget": {"parameter": "epochs", "guard": False}},
-    "asha-guard": {"method": "asha", "budget": {"parameter": "epochs"}},
+    "asha": {"method": "asha", "budget": {"parameter": "epochs"}},
+    "asha-guard": {"method": "asha", "budget": {"parameter": "epochs", "guard": True}},
 }
 
 
