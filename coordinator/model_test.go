@@ -60,7 +60,9 @@ func TestTheModelHasTheResultAndTheFilesOfTheFinalCheckpoint(t *testing.T) {
 	}{
 		{"one name", "", [3]string{"m.pt", "m.pt", "m.pt"}, 1},
 		{"numbers differ", "", [3]string{"", "epoch=9-loss=1.ckpt", "epoch=10-loss=-0.25.ckpt"}, 1},
-		{"each epoch adds an image", "", [3]string{"", "m.pt 0.png 1.png", "m.pt 0.png 1.png 2.png"}, 1},
+		{"each fold adds a model", "", [3]string{"", "fold0.pt fold1.pt", "fold0.pt fold1.pt fold2.pt"}, 2},
+		{"the end adds an export", "", [3]string{"", "fp32.pt", "fp32.pt fp16.pt"}, 2},
+		{"the script keeps its own best model", "", [3]string{"", "best.pt last.pt", "best.pt last.pt"}, 2},
 		{"several checkpoints are kept", "checkpoints: {keep_last: 3}", [3]string{"m.pt", "m.pt", "m.pt"}, 1},
 		{"the best epoch was not uploaded", "", [3]string{"best.pt last.pt", "", "best.pt last.pt"}, 2},
 		{"the end adds predictions", "", [3]string{"", "m.pt", "m.pt predictions.csv"}, 2},
@@ -120,6 +122,22 @@ func TestBeatenTrialsKeepNoBestEpoch(t *testing.T) {
 		}
 		w.wantKept("s", "1 at 1, 1 at 0 best")
 		w.wantFiles(2)
+	})
+}
+
+func TestTheBestEpochOutlastsAnotherObjective(t *testing.T) {
+	bubble(t, func(w *world) {
+		m := w.connect("a", 1)
+		w.submit("s", 1, "")
+		m.trainEpochs(0, 1, 1, 8)
+		for _, c := range []struct{ objective, kept string }{{"error", "0 at 1"}, {"loss", "0 at 1, 0 at 0 best"}} {
+			time.Sleep(time.Second)
+			source := strings.Replace(string(submission("s", 1, "").Source), "loss", c.objective, 1)
+			_, _, err := w.Edit(w.Context(), "s", sweeps.Edit{Source: []byte(source), File: "s.yaml"})
+			must(w.T, err)
+			w.restart()
+			w.wantKept("s", c.kept)
+		}
 	})
 }
 

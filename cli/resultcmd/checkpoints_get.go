@@ -175,7 +175,7 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	case t.State != sweeps.TrialFinished:
 		a.Warn("this is not a final model, because trial %d is %s", t.Index, t.State)
 	case !found.Last && slices.ContainsFunc(uploaded, func(k wire.ListedCheckpoint) bool { return k.Last }):
-		a.Note("it has the trial's best value; --last fetches the last checkpoint")
+		a.Note("it has the trial's best value; --last fetches the last checkpoint, to which a final test score may refer")
 	case found.ValueAmbiguous:
 		a.Note("its score is unknown, because %s\nhint: %s", unclearScoreReason(file), unclearScoreHint)
 	default:

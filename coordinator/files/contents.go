@@ -14,20 +14,22 @@ import (
 // numberInName matches an epoch, a step or a score in the name of a file.
 var numberInName = lazyregexp.New(`-?\d+(\.\d+)?(e[-+]\d+)?`)
 
-// HaveSameFiles reports whether two checkpoints are known to have the same files, apart from numbers in their names. It does not matter
-// how many files share a name in that sense, because scripts add some with each epoch.
-func (fs *Files) HaveSameFiles(a, b string) bool {
-	names := [2]map[string]bool{{}, {}}
-	for i, digest := range []string{a, b} {
+// CanReplace reports whether an earlier checkpoint is known to have the files of the final one, apart from numbers in their names. Each
+// file counts, because a number may be that of a fold. A script that keeps its best model itself has the latest version in the final one.
+func (fs *Files) CanReplace(earlier, final string) bool {
+	counts := [2]map[string]int{{}, {}}
+	keepsOwnBest := false
+	for i, digest := range []string{earlier, final} {
 		err := fs.eachFile(digest, func(name string, _ int64, _ io.Reader) error {
-			names[i][numberInName().ReplaceAllString(name, "0")] = true
+			counts[i][numberInName().ReplaceAllString(name, "0")]++
+			keepsOwnBest = keepsOwnBest || strings.Contains(strings.ToLower(name), "best")
 			return nil
 		})
 		if err != nil {
 			return false
 		}
 	}
-	return maps.Equal(names[0], names[1])
+	return !keepsOwnBest && maps.Equal(counts[0], counts[1])
 }
 
 // eachFile calls do for each regular file of a checkpoint. Content that do leaves unread is skipped without reading it.
