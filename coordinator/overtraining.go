@@ -28,25 +28,23 @@ func (c *Coordinator) markIfOvertrained(ref sweeps.AttemptRef, out *sweeps.Outco
 	t.State, t.Outcome, t.Metrics = sweeps.TrialFinished, *out, metrics
 	objectives := file.Objectives()
 	isContinuation := t.BuildsOnParent() || file.Continue != "" || file.ChangesParametersDuringTraining()
-	if isContinuation || len(objectives) == 0 || file.TrainTime > 0 { // with train_time, all trials train equally long
+	hasResult := len(objectives) > 0 && metrics[objectives[0].Name].Count > 0
+	if isContinuation || !hasResult || file.TrainTime > 0 { // with train_time, all trials train equally long
 		return
 	}
 
-	// The worker cannot know the full length unless a parameter has it, but another trial shows it.
+	// The worker cannot know the full length unless a parameter has it. Another trial shows it, unless the script stops itself.
 	count := func(t *sweeps.Trial) int64 { return t.Metrics[objectives[0].Name].Count }
 	plain := slices.IndexFunc(winners, func(w *sweeps.Trial) bool {
 		return w.Outcome.OK() && maps.Equal(search.LengthParameters(w.Params), search.LengthParameters(t.Params))
 	})
-	hasTrainedOnlyTheRest := plain >= 0 && out.OK() && count(t) < count(winners[plain])
-	if count(t) == 0 || hasTrainedOnlyTheRest {
-		return
-	}
-	out.Overtrained = out.Resumption.Loaded && out.OK() && plain >= 0
+	mayHaveTrainedOnlyTheRest := plain >= 0 && out.OK() && count(t) < count(winners[plain])
+	out.Overtrained = out.Resumption.Loaded && out.OK() && plain >= 0 && !mayHaveTrainedOnlyTheRest
 
 	// The winner also depends on a trial that counts toward a mean, a promotion or the comparison with the baseline.
 	standsAlone := file.TrialsPerConfiguration() <= 1 && !t.Origin.Kind.AddsSeed() && !file.Method.Promotes() && !file.IsBaseline(t.Params)
 	ranking := analysis.Rank(file, c.toResultRows(file, append(winners, t)))
-	out.NeedsPlainRun = !standsAlone || slices.Contains(winnersOf(ranking, file).all, t.Index)
+	out.NeedsPlainRun = (!standsAlone && !mayHaveTrainedOnlyTheRest) || slices.Contains(winnersOf(ranking, file).all, t.Index)
 }
 
 // readTrialAndWinners returns a sweep's file, a copy of one of its trials, and its winning trials.

@@ -57,7 +57,8 @@ SWEEP/best:dataset=mnist that of one value of a separate parameter. If that tria
 fetches the best stored seed of the same configuration, fold and length, and prints its trial and score.
 
 The model is the checkpoint of the best epoch, if that has exactly the trial's result and the same files as the last
-checkpoint, apart from numbers in their names. Otherwise it is the last checkpoint. The command prints its score.
+checkpoint, apart from numbers in their names, and none of them is named like best.pt. Otherwise it is the last
+checkpoint. The command prints its score.
 
 If the last checkpoint could not be uploaded, the command copies it from the worker's home directory if that is on this
 machine, and otherwise says where it is.`,

@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"slices"
+	"time"
 
 	"swath/sweeps"
 )
@@ -20,9 +21,10 @@ const (
 const overtrainedMessage = "got its checkpoint, and then seemed to train for the full length again"
 
 // judgeOvertraining lets a trial train again only once, because the repeat may be interrupted too.
-func (sw *sweep) judgeOvertraining(t *sweeps.Trial, out sweeps.Outcome) overtraining {
+func (sw *sweep) judgeOvertraining(now time.Time, t *sweeps.Trial, out sweeps.Outcome) overtraining {
 	wasRepeated := slices.ContainsFunc(t.Past, func(a sweeps.PastAttempt) bool { return a.Outcome.Message == overtrainedMessage })
-	mayRun := sw.State != sweeps.SweepCancelling && !sw.startsNoNewTrials()
+	fitsTimeLimit := max(t.Duration(now), sw.longestTrial) < sw.timeLeft(now)
+	mayRun := sw.State != sweeps.SweepCancelling && !sw.startsNoNewTrials() && fitsTimeLimit
 	switch {
 	case !out.Class.FinishesTrial(): // its retry has kept an earlier crash
 		return resultCounts

@@ -275,7 +275,7 @@ parameters: {x: {values: [1, 2, 3, 4, 5, 6, 7]}, seed: {value: 0}, epochs: {valu
 	}
 	harness.RunInProcess(t, "checkpoints", "get", "s/6", "--out", out+"6", "--home", home).Want(t, 2)
 	swath("checkpoints", "get", "s/6", "--any-seed", "--out", out+"6")
-	if got := swath("extend", "s/best", "epochs=20", "--json", "--http", "off"); !strings.Contains(got, warning) {
+	if got := swath("extend", "s/best", "epochs=20", "--resume", "--json", "--http", "off"); !strings.Contains(got, warning) {
 		t.Errorf("extend printed %s, without %s", got, warning)
 	}
 	swath("checkpoints", "get", "s/best", "--out", out+"8")

@@ -39,7 +39,7 @@ func TestExtend(t *testing.T) {
 	home := t.TempDir()
 	do := func(args ...string) harness.Outcome { return harness.RunInProcess(t, append(args, "--home", home)...) }
 	do("run", harness.WriteTempFile(t, "e.yaml", extended)).Want(t, 0)
-	do("extend", "e", "--best", "2", "epochs=4").Want(t, 0).WantStdout(t,
+	do("extend", "e", "--best", "2", "epochs=4", "--resume").Want(t, 0).WantStdout(t,
 		"3: it extends trial 1 with epochs=4, from the checkpoint of step 2",
 		"4: it extends trial 2 with epochs=4, from the checkpoint of step 2",
 		"5 trials: 5 finished")
@@ -54,7 +54,7 @@ func TestExtend(t *testing.T) {
 	do("explain", "e/3").Want(t, 0).WantStdout(t, "it extends trial 1 with")
 
 	// No checkpoint is kept of the worst trial.
-	do("extend", "e/0", "epochs=3").Want(t, 0).
+	do("extend", "e/0", "epochs=3", "--resume").Want(t, 0).
 		WantStdout(t, "5: it extends trial 0 with epochs=3, from the beginning, because none of its checkpoints was kept", "6 trials: 6 finished")
 
 	for _, c := range []struct{ args, says string }{
@@ -84,9 +84,9 @@ func TestExtendWithoutTraining(t *testing.T) {
 			do := func(args ...string) harness.Outcome { return harness.RunInProcess(t, append(args, "--home", home)...) }
 			changed := strings.NewReplacer("keep_best: 2", "keep_last: 1", "steps: {expr: epochs * 10}", "steps: {value: 5}")
 			do("run", harness.WriteTempFile(t, "e.yaml", changed.Replace(file))).Want(t, 0)
-			do("extend", "e", "--best", "1", "epochs=1").Want(t, 0).WantStdout(t, "3: it extends trial 1 with epochs=1, from the beginning, because epochs is lower")
-			do("extend", "e/1", "steps=7").Want(t, 1).WantStdout(t, "reported no new result after the checkpoint of trial 1 (step 2)")
-			do("extend", "e", "--best", "1", "epochs=3").WantStdout(t, "5: it extends trial 1 with epochs=3, from the checkpoint of step 2")
+			do("extend", "e", "--best", "1", "epochs=1", "--resume").Want(t, 0).WantStdout(t, "3: it extends trial 1 with epochs=1, from the beginning, because epochs is lower")
+			do("extend", "e/1", "steps=7", "--resume").Want(t, 1).WantStdout(t, "reported no new result after the checkpoint of trial 1 (step 2)")
+			do("extend", "e", "--best", "1", "epochs=3", "--resume").WantStdout(t, "5: it extends trial 1 with epochs=3, from the checkpoint of step 2")
 			got := do("results", "e", "--where", "index > 2", "--sort", "index", "--columns", "x,epochs,state,loss", "--format", "csv").Want(t, 0).Out
 			if want := "x,epochs,state,loss\n1,1,finished,9\n1,2,failed,8\n1,3,finished,7\n"; got != want {
 				t.Errorf("the results are\n%swant\n%s", got, want)

@@ -62,7 +62,7 @@ func TestAllFailAlike(t *testing.T) {
 // resumeFixedSweep checks the pause of a broken sweep, and then fixes and resumes it. failed is the number of trials before the pause.
 func resumeFixedSweep(t *testing.T, moreKeys string) (addr string, watcher *harness.Process, failed int) {
 	t.Helper()
-	file, dir := shellSweep(t, "hopeless", `if [ -e "$dir/mended" ]; then exit 0; fi
+	file, dir := shellSweep(t, "hopeless", `if [ -e "$dir/mended" ]; then echo loss=1; exit 0; fi
 echo "ImportError: no module named torch" >&2; exit 1`, "parameters: {x: {distribution: int_uniform, min: 1, max: 40}}\n"+moreKeys)
 	_, addr = harness.StartCoordinator(t, t.TempDir())
 	harness.StartWorker(t, addr, "--slots", "2")
@@ -202,7 +202,8 @@ if [ "$1" = x=1 ]; then
 	done; sleep 0.1; done
 else
 	: > "$dir/runs-$$"; sleep 0.3; rm "$dir/runs-$$"
-fi`, "parameters: {x: {distribution: int_uniform, min: 1, max: 6}}")
+fi
+echo loss=1`, "parameters: {x: {distribution: int_uniform, min: 1, max: 6}}")
 	_, addr := harness.StartCoordinator(t, t.TempDir())
 	if err := os.WriteFile(filepath.Join(dir, "runs-first"), nil, 0o644); err != nil {
 		t.Fatal(err)

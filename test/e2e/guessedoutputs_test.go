@@ -194,7 +194,7 @@ func TestViewPathsOfSlotsAndOfTrials(t *testing.T) {
 
 	p = newOutputsProject(t, script, twoTrials+"outputs: [model]\nresume: true")
 	p.run("--slots", "1")
-	p.swath("extend", "s/1", "x=3").Want(t, 0)
+	p.swath("extend", "s/1", "x=3", "--resume").Want(t, 0)
 	if got := paths(p); len(got) != 3 || got[0] == got[1] || got[1] != got[2] {
 		t.Errorf("two trials that may resume, and one that continues the second, ran in %v", got)
 	}

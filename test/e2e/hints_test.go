@@ -173,9 +173,9 @@ var hintScenarios = map[string]string{
 		echo 'checkpoints: {keep_last: 1}' >> sweep.yaml; swath run sweep.yaml; swath clean s --checkpoints --yes
 		! swath checkpoints get s/1 --out model`,
 	"continued trial": `
-		echo 'm=$SWATH_CHECKPOINT_DIR/m; echo >> "$m"; echo "step=$(wc -l < "$m") loss=0.$SWATH_INDEX"' > train.sh
-		swath run sweep.yaml
-		! swath extend s/0 x=3 2>&1 | grep -e --fresh`,
+		echo 'm=$SWATH_CHECKPOINT_DIR/m; echo >> "$m"; for i in 1 2; do echo "step=$i loss=0.$(wc -l < "$m" | tr -d " ")$i"; done' > train.sh
+		echo 'checkpoints: {keep_last: 1}' >> sweep.yaml; swath run sweep.yaml
+		! swath extend s/0 x=3 --resume 2>&1 | grep -e --fresh`,
 	"objective that is never finite": `
 		sed -i.old 's/loss=0.$x/loss=inf/' train.sh
 		! swath run sweep.yaml 2>&1 | grep hint:`,
@@ -319,7 +319,6 @@ var notProvoked = map[string]string{
 	"to give them up":                     "needs a full disk",
 	"--columns index,code":                "needs a released coordinator",
 	"lists such directories":              "needs a full checkpoint quota",
-	"it was deleted for a better":         "names commands without their arguments",
 	"trains it again":                     "needs a full checkpoint quota",
 	"to bring them along":                 "TestSubmitSaysHowToBringLocalTrials runs its commands",
 	"then set `warm_start":                "TestSubmitSaysHowToBringLocalTrials runs its command",

@@ -70,7 +70,7 @@ func TestTheHomeAndTheLogin(t *testing.T) {
 		t.Errorf("during a run, ls lists\n%s\nwant the sweeps of the coordinator", o.Out)
 	}
 	as("stop", "waits/0").Want(t, 0)
-	run.Wait().Want(t, 0)
+	run.Wait().Want(t, 1) // its only trial has no result
 
 	// The coordinator is off: the home still answers, and says so.
 	c.Stop()

@@ -131,6 +131,15 @@ func TestInterruptedTrialKeepsAResultThatMayBeRight(t *testing.T) {
 	}
 }
 
+// The leader's script has stopped later, so the number of its values proves nothing.
+func TestTrialThatTrainedLongerDoesNotBeatALongerOne(t *testing.T) {
+	t.Parallel()
+	script := strings.Replace(overtraining("1"), "in 1 2 3;", "in 1 2 3 $([ $x = 100 ] || echo 4);", 1)
+	p := newPlainRuns(t, "method: grid\nretries: 1\nretry_delay: 1ms\nparameters: {weights: {value: '${resume}'}, x: {values: [105, 100]}}", script)
+	p.do("run FILE --slots 1")
+	p.do("results s --format csv --columns index,loss").WantStdout(t, "0,65\n1,70\n")
+}
+
 func TestTrialThatTrainedLongerIsNotOnTheParetoFront(t *testing.T) {
 	t.Parallel()
 	p := newPlainRuns(t, "method: grid\nretries: 1\nretry_delay: 1ms\nmetrics: [{name: loss, goal: minimize}, {name: size, goal: minimize}]\n"+
@@ -179,6 +188,7 @@ parameters:
   dataset: {value: shapes}
   train_images: {value: 32}
   test_images: {value: 32}
+  batch_size: {value: 16}
   schedule: {value: `+schedule+`}
   learning_rate: {values: [1e-3, 1e-4]}
   epochs: {values: [1, 2]}

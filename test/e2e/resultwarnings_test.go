@@ -45,19 +45,3 @@ func TestWarningsFollowTheResults(t *testing.T) {
 		t.Error("results without a warning are not reused")
 	}
 }
-
-// This warning is not stored, but computed from the trials.
-func TestTheWarningAboutAContinuedWinnerFollowsIt(t *testing.T) {
-	t.Parallel()
-	p, export := newPlainRuns(t, "method: grid\nparameters: {x: {value: 1}, epochs: {value: 2}}", decaying), filepath.Join(t.TempDir(), "export")
-	p.do("run FILE")
-	p.do("extend s/0 epochs=4")
-	p.do("export s -o " + export)
-	p.do("import " + export + " --name copy")
-	p.do("results copy").WantStderr(t, "trial 1 continued the checkpoint of another trial")
-	for _, from := range []string{"s", "copy"} {
-		file := newPlainRuns(t, "method: grid\nreuse: "+from+"\nparameters: {x: {value: 1}, epochs: {values: [2, 4]}}", decaying).file
-		p.do("run " + file + " --name from-" + from)
-		p.do("results from-"+from+" --sort index --columns loss,reused_from --format csv").WantStdout(t, "971,"+from+"/0#1\n901,\n")
-	}
-}

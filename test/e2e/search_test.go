@@ -42,7 +42,7 @@ func TestBayesWithEarlyStopping(t *testing.T) {
 	harness.RunInProcess(t, "status", "enough", "--home", home).Want(t, 0).WantStdout(t, "finished: trial ", "the target is 0.01")
 
 	harness.RunInProcess(t, "explain", stopped[0].Trial, "--home", home).Want(t, 0).
-		WantStdout(t, "it was stopped early on worker ", "hyperband: at iteration ", "why these parameters: ")
+		WantStdout(t, "it was stopped early on worker ", "at its present pace it would end at ", "why these parameters: ")
 }
 
 func TestWarmStart(t *testing.T) {

@@ -44,6 +44,14 @@ func TestReleasedHomeKeepsPromotionsThatResume(t *testing.T) {
 		swath("logs", "promoted/3").WantStdout(t, "began after step 1\n")
 		swath("logs", "promoted/7").WantStdout(t, "began after step 3\n")
 		swath("best", "promoted", "--json").WantStdout(t, `"best_trial":7,`, `"kind":"continued"`)
+
+		// That warning is not stored, but computed from the trials.
+		export := filepath.Join(t.TempDir(), "export")
+		swath("export", "promoted", "-o", export)
+		swath("import", export, "--name", "copy")
+		swath("results", "copy").WantStderr(t, "trial 7 continued the checkpoint of another trial")
+
+		swath("extend", "promoted/7", "epochs=12").WantStdout(t, "from the beginning")
 	})
 }
 
