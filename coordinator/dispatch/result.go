@@ -34,8 +34,8 @@ func (s *State) finalizeTrialRecord(sw *sweep, t *sweeps.Trial) {
 	if !has || t.State != sweeps.TrialFinished {
 		return
 	}
-	if p.DefineByRun && t.Outcome.Class == sweeps.ClassStopped {
-		// As in Optuna, a pruned trial is never the best. It keeps its last value, but has no best one.
+	if (p.DefineByRun && t.Outcome.Class == sweeps.ClassStopped) || t.WasBehindRunningTrial() {
+		// As in Optuna, such a trial is never the best. It keeps its last value, but has no best one.
 		objective.Min, objective.Max = math.NaN(), math.NaN()
 		t.Metrics = maps.Clone(t.Metrics)
 		t.Metrics[p.Objective] = objective
