@@ -28,7 +28,7 @@ KNOWN_PARAMS = {
     # These have no effect after training.
     "dataset", "images", "image_class", "augment", "encoder_layers", "discriminator_features", "device",
     "optimizer", "learning_rate", "beta1", "weight_decay", "schedule", "warmup_epochs", "batch_size", "epochs",
-    "probe_layers", "report_every", "swd_images",
+    "probe_layers", "report_every", "swd_images", "val_fraction",
 }  # fmt: skip
 
 

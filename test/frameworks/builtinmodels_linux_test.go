@@ -104,7 +104,7 @@ func TestGenerateMatchesTheTrainer(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			model := trainAndFetchBuiltin(t, "dcgan", "swd", tiny+params+" seed="+seeds[name], t.TempDir())
+			model := trainAndFetchBuiltin(t, "dcgan", "swd", tiny+params+" seed="+seeds[name], t.TempDir(), "--last") // which has drawn the last images
 			artifacts, out := t.TempDir(), filepath.Join(t.TempDir(), "new")
 			harness.RunInProcess(t, "artifacts", "get", "tiny/best", "--out", artifacts, "--home", model.home).Want(t, 0)
 			exported := filepath.Join(out, "generator.safetensors")
@@ -230,7 +230,7 @@ type fetchedBuiltin struct {
 }
 
 // trainAndFetchBuiltin runs the sweep "tiny" with one trial. params has words of the form name=value.
-func trainAndFetchBuiltin(t *testing.T, trainer, objective, params, data string) fetchedBuiltin {
+func trainAndFetchBuiltin(t *testing.T, trainer, objective, params, data string, fetchFlags ...string) fetchedBuiltin {
 	t.Helper()
 	sweep := fmt.Sprintf("name: tiny\ntrainer: %s\nmethod: grid\nmetric: {name: %s, goal: minimize}\nparameters:\n", trainer, objective)
 	for param := range strings.FieldsSeq(params + " device=cpu threads=1") {
@@ -239,7 +239,8 @@ func trainAndFetchBuiltin(t *testing.T, trainer, objective, params, data string)
 	}
 	model := fetchedBuiltin{home: t.TempDir()}
 	harness.Start(t, "run", harness.WriteTempFile(t, "sweep.yaml", sweep), "--home", model.home, "--data", data).Wait().Want(t, 0)
-	o := harness.RunInProcess(t, "checkpoints", "get", "tiny/best", "--out", t.TempDir(), "--json", "--home", model.home).Want(t, 0)
+	fetch := []string{"checkpoints", "get", "tiny/best", "--out", t.TempDir(), "--json", "--home", model.home}
+	o := harness.RunInProcess(t, append(fetch, fetchFlags...)...).Want(t, 0)
 	if err := json.Unmarshal([]byte(o.Out), &model); err != nil {
 		t.Fatal(err)
 	}

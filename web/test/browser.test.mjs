@@ -630,6 +630,7 @@ metric: {name: loss, goal: minimize}
 program: train.sh
 command: [sh, "\${program}", "\${x}", "\${seed}", "\${checkpoints}"]
 parameters: {x: {values: [1, 2]}, seed: {values: [0, 1]}}
+checkpoints: {keep_last: 0}
 `,
   )
   runSwath(['run', join(work, 'lucky.yaml'), '--slots', '1', '--home', home], {}, work)
