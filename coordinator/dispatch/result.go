@@ -35,10 +35,7 @@ func (s *State) finalizeTrialRecord(sw *sweep, t *sweeps.Trial) {
 		return
 	}
 	if (p.DefineByRun && t.Outcome.Class == sweeps.ClassStopped) || t.WasBehindRunningTrial() {
-		// As in Optuna, such a trial is never the best. It keeps its last value, but has no best one.
-		objective.Min, objective.Max = math.NaN(), math.NaN()
-		t.Metrics = maps.Clone(t.Metrics)
-		t.Metrics[p.Objective] = objective
+		withholdBestValues(t, p.Objective) // as in Optuna, such a trial is never the best
 		return
 	}
 	// A script that saves its model and then reports its score leaves a checkpoint without a value.
@@ -50,5 +47,15 @@ func (s *State) finalizeTrialRecord(sw *sweep, t *sweeps.Trial) {
 			addToBestCheckpoints(sw.Sweep, *p, sweeps.KeptCheckpoint{Index: t.Index, Checkpoint: t.Checkpoints[0]})
 			s.markDirty(sw)
 		}
+	}
+}
+
+// withholdBestValues keeps a trial from being ranked by some metrics. It keeps their last values.
+func withholdBestValues(t *sweeps.Trial, metrics ...string) {
+	t.Metrics = maps.Clone(t.Metrics)
+	for _, name := range metrics {
+		values := t.Metrics[name]
+		values.Min, values.Max = math.NaN(), math.NaN()
+		t.Metrics[name] = values
 	}
 }

@@ -76,6 +76,8 @@ func (s *Sweep) headline(winner string) string {
 	case s.MayBe.WithholdWinner():
 		return strings.TrimSpace(fmt.Sprintf("The metric is ambiguous: several printed numbers could be %s. The command swath results %s lists the candidates. %s",
 			s.data.Metric, s.Name, s.conclusion.UnscoredTrialsNote()))
+	case s.labeledConclusion.Answer == "" && s.conclusion.AllStoppedEarly:
+		return "No trial has a result, because all that finished were stopped early."
 	case s.labeledConclusion.Answer == "":
 		return fmt.Sprintf("%s finished, but none has a finite value of %s.", pluralize(finished, "trial"), s.data.Metric)
 	}

@@ -113,6 +113,15 @@ func TestRunningTrialLeadsOnceOneHasTrainedForHalfOfTheTime(t *testing.T) {
 	}
 }
 
+// A trial whose last value is NaN has no result, so one that it had stopped could win.
+func TestDivergedTrialDoesNotLead(t *testing.T) {
+	p := NewPruner(guardedASHA)
+	train(p, 0, named("diverged"), append(straight(2, 1)[:8], sweeps.Point{Step: 9, Value: math.NaN()}))
+	if got := train(p, 1, named("stuck"), straight(9, 9)); got != 0 {
+		t.Errorf("the trial was stopped at step %d", got)
+	}
+}
+
 func TestGuardExplainsItsStop(t *testing.T) {
 	p := NewPruner(guardedASHA)
 	train(p, 4, named("leader"), straight(-0.5, -0.9))

@@ -22,5 +22,6 @@ func TestTrialThatARunningOneStoppedDoesNotWin(t *testing.T) {
 	p := newPlainRuns(t, "method: grid\ntime_limit: 20s\nearly_terminate: {type: asha}\nparameters: {x: {values: [1, 50]}}",
 		`epoch=0; while epoch=$((epoch + 1)); do echo "epoch=$epoch loss=$x.5"; sleep 0.2; done`)
 	harness.RunInProcess(t, "run", p.file, "--slots", "2", "--home", p.home).Want(t, 1).WantStdout(t, "1 stopped early", "no finished trial has a result")
+	p.do("reread s") // it computes the results again
 	harness.RunInProcess(t, "best", "s", "--home", p.home).Want(t, 2).WantStderr(t, "has no winner, because no feasible configuration has a result")
 }
