@@ -158,6 +158,9 @@ func (s *conn) reply(m wire.CoordinatorMessage) {
 			s.c.t.Errorf("the sweep file of %s: %v", a.Ref, err)
 			return
 		}
+		if !strings.Contains(string(a.Sweep.Source), "keep_best") { // which best epochs are uploaded depends on timing
+			task.CheckpointRetention.Best = 0
+		}
 		s.replies <- wire.Task{ID: a.Task, Task: *task}
 		m = a.Start
 	}
