@@ -75,7 +75,7 @@ func TestAMistypedMetric(t *testing.T) {
 	laptop.write("project/train.py", string(script))
 	file := laptop.read("project/sweep.yaml")
 	laptop.write("project/sweep.yaml", strings.Replace(file, "val_acc", "score", 1))
-	laptop.ok("swath run sweep.yaml --slots 1").WantStderr(t, "paused: each of its first 3 trials", "the objective score, but reported val_acc")
+	laptop.run("swath run sweep.yaml --slots 1").Want(t, 1).WantStderr(t, "paused: each of its first 3 trials", "the objective score, but reported val_acc")
 	if n := len(laptop.trials()); n != 3 {
 		t.Fatalf("%d trials ran without an objective, want 3", n)
 	}
