@@ -8,7 +8,6 @@ import (
 	"swath/results/analysis"
 	"swath/sweeps"
 	"swath/sweeps/search"
-	"swath/sweeps/spec"
 )
 
 // A script that loads its weights, but counts its epochs from the beginning, trains longer after an interruption, and tends to win for
@@ -16,21 +15,33 @@ import (
 
 // markIfOvertrained sets [sweeps.Outcome.Overtrained] and [sweeps.Outcome.NeedsPlainRun]. A suspicion suffices to train a trial again, which
 // costs only time, but not to take its result. A trial with neither mark keeps the worker's warning.
-func (c *Coordinator) markIfOvertrained(ref sweeps.AttemptRef, out *sweeps.Outcome, metrics map[string]sweeps.Summary) {
+func (c *Coordinator) markIfOvertrained(ref sweeps.AttemptRef, out *sweeps.Outcome, metrics map[string]sweeps.Summary) error {
 	if !out.Class.FinishesTrial() || out.Resumption == nil || !out.Resumption.Warnings.Has(sweeps.WarnDiscontinuous) {
-		return
+		return nil
 	}
-	file, t, winners, err := c.readTrialAndWinners(ref.TrialKey)
+	sw, stored, err := files.ReadRecords(c.store, ref.TrialKey)
 	if err != nil {
-		c.cfg.Log.Warn("cannot check whether a trial has trained too long", "attempt", ref, "err", err)
-		return
+		return err
 	}
+	parsed, err := c.specs.get(sw)
+	if err != nil {
+		return err
+	}
+	file, t := parsed.spec, new(*stored)
 	t.State, t.Outcome, t.Metrics = sweeps.TrialFinished, *out, metrics
 	objectives := file.Objectives()
 	isContinuation := t.BuildsOnParent() || file.Continue != "" || file.ChangesParametersDuringTraining()
 	hasResult := len(objectives) > 0 && metrics[objectives[0].Name].Count > 0
 	if isContinuation || !hasResult || file.TrainTime > 0 { // with train_time, all trials train equally long
-		return
+		return nil
+	}
+	indices, err := c.winningTrials(sw)
+	if err != nil {
+		return err
+	}
+	winners, err := c.TrialsAt(sw.ID, indices)
+	if err != nil {
+		return err
 	}
 
 	// The worker cannot know the full length unless a parameter has it. Another trial shows it, unless the script stops itself.
@@ -45,22 +56,5 @@ func (c *Coordinator) markIfOvertrained(ref sweeps.AttemptRef, out *sweeps.Outco
 	standsAlone := file.TrialsPerConfiguration() <= 1 && !t.Origin.Kind.AddsSeed() && !file.Method.Promotes() && !file.IsBaseline(t.Params)
 	ranking := analysis.Rank(file, c.toResultRows(file, append(winners, t)))
 	out.NeedsPlainRun = (!standsAlone && !mayHaveTrainedOnlyTheRest) || slices.Contains(winnersOf(ranking, file).all, t.Index)
-}
-
-// readTrialAndWinners returns a sweep's file, a copy of one of its trials, and its winning trials.
-func (c *Coordinator) readTrialAndWinners(key sweeps.TrialKey) (*spec.Spec, *sweeps.Trial, []*sweeps.Trial, error) {
-	sw, t, err := files.ReadRecords(c.store, key)
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	parsed, err := c.specs.get(sw)
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	indices, err := c.winningTrials(sw)
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	winners, err := c.TrialsAt(sw.ID, indices)
-	return parsed.spec, new(*t), winners, err
+	return nil
 }

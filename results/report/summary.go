@@ -23,22 +23,20 @@ func (s *Sweep) scope() (list []string) {
 	if s.Closed { // the total has only the trials that started
 		total = s.plannedTrials()
 	}
-	of := func(n int64) string {
-		if total < 0 {
-			return pluralize(n, "trial")
-		}
-		return fmt.Sprintf("%d of %s", n, pluralize(total, "trial"))
-	}
 	completed := s.Counts.Finished + s.Counts.Failed
+	progress := pluralize(completed, "trial")
+	if total >= 0 {
+		progress = fmt.Sprintf("%d of %s", completed, pluralize(total, "trial"))
+	}
 	switch {
 	case s.File.OutOfTime(s.Sweep):
-		return append(list, fmt.Sprintf("The sweep was stopped at its time limit, after %s.", of(completed)))
+		return append(list, fmt.Sprintf("The sweep was stopped at its time limit, after %s.", progress))
 	case s.State == sweeps.SweepCancelled, s.State == sweeps.SweepCancelling:
-		return append(list, fmt.Sprintf("The sweep was cancelled after %s.", of(completed)))
+		return append(list, fmt.Sprintf("The sweep was cancelled after %s.", progress))
 	case s.State == sweeps.SweepPaused:
-		return append(list, fmt.Sprintf("The sweep is unfinished: it was paused after %s.", of(completed)))
+		return append(list, fmt.Sprintf("The sweep is unfinished: it was paused after %s.", progress))
 	}
-	return append(list, fmt.Sprintf("The sweep is unfinished: it is still running, after %s.", of(completed)))
+	return append(list, fmt.Sprintf("The sweep is unfinished: it is still running, after %s.", progress))
 }
 
 // plannedTrials returns how many trials the sweep has if it runs to its end, or -1 if that is unknown.

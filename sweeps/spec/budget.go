@@ -75,8 +75,11 @@ func (s *Spec) promotionResumes(params sweeps.Params) bool {
 
 // ExtensionResumes reports whether a trial that extends another one resumes from its checkpoint, unless the user decides that.
 func (s *Spec) ExtensionResumes(parent, params sweeps.Params) bool {
-	if s.RequestsContinuation() || s.Trainer == "" || s.TrainerContinues == nil {
-		return s.RequestsContinuation()
+	if s.RequestsContinuation() {
+		return true
+	}
+	if s.Trainer == "" || s.TrainerContinues == nil {
+		return false
 	}
 	for name, value := range params {
 		if !identicalValues(parent[name], value) && !s.TrainerContinues(s.Trainer, name, params) {

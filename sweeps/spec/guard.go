@@ -11,6 +11,9 @@ func Guard(rule EarlyStop) (applies, isOn bool) {
 
 // RemoveDefaultGuard turns off the pruner's guard unless the file asks for it, and reports whether it has.
 func (s *Spec) RemoveDefaultGuard() bool {
+	if applies, _ := Guard(s.EarlyTerminate); !applies {
+		return false
+	}
 	if stated := mappingValue(flowStyleCopy(topLevelValues(s.source)["early_terminate"]), "guard"); stated != nil && !isNull(stated) {
 		return false
 	}
@@ -21,8 +24,6 @@ func (s *Spec) RemoveDefaultGuard() bool {
 	case search.Median:
 		rule.Guard = false
 		s.EarlyTerminate = rule
-	default:
-		return false
 	}
 	return true
 }
