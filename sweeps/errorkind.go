@@ -1,6 +1,10 @@
 package sweeps
 
-import "swath/internal/lazyregexp"
+import (
+	"strings"
+
+	"swath/internal/lazyregexp"
+)
 
 // variableErrorParts matches what differs between occurrences of one error: addresses, ids, sizes, positions and durations.
 var variableErrorParts = lazyregexp.New(`\b0x[0-9a-fA-F]+\b|\b[0-9a-f]{8,}\b|\d+(?:\.\d+)?(?:e[-+]?\d+)?`)
@@ -10,7 +14,7 @@ var exitCode = lazyregexp.New(`(?i)\b(?:exit code|signal|errno|status|error) -?\
 
 // ErrorKind returns a key that is equal for messages of the same error, even if their numbers differ.
 func ErrorKind(message string) string {
-	key := variableErrorParts().ReplaceAllString(message, "#")
+	key := variableErrorParts().ReplaceAllString(strings.TrimSuffix(message, RecurrenceNote), "#")
 	for _, code := range exitCode().FindAllString(message, -1) {
 		key += "\x00" + code
 	}

@@ -80,6 +80,19 @@ func archiveReplacedArtifacts(root, sweep string, ref sweeps.AttemptRef, replace
 	})
 }
 
+// removeReplacedArtifacts removes what archiveReplacedArtifacts has set aside of an earlier attempt of the trial.
+func (at *attempt) removeReplacedArtifacts(replaced int) {
+	dir := keptArtifactsDir(at.agent.home.root, at.task.Sweep, at.start.Ref)
+	if dir == "" {
+		return
+	}
+	dir = filepath.Join(dir, sweeps.ReplacedDir(replaced))
+	if err := fileio.RemoveTree(dir); err != nil {
+		at.log.Warn("cannot remove the artifacts of a crashed attempt", "dir", dir, "err", err)
+	}
+	_ = os.Remove(filepath.Dir(dir)) // it stays if it has the files of other attempts
+}
+
 // keptArtifactsDir returns the directory with the artifacts that earlier attempts of the trial left; empty for none.
 func keptArtifactsDir(root, sweep string, ref sweeps.AttemptRef) string {
 	dir := artifactsDir(root, sweep, ref.Index)

@@ -135,7 +135,7 @@ func TestFreeSlotBesideAReservation(t *testing.T) {
 
 	recall := Recall{Worker: "cpus", Ref: first("middle", 1)}
 	got := step(AttemptExited{Worker: "gpus", Ref: first("filler", 0), Outcome: sweeps.Outcome{Class: sweeps.ClassOK}})
-	if want := []Effect{Forget{"gpus", first("filler", 0)}, recall}; !reflect.DeepEqual(got, want) {
+	if want := []Effect{Forget{Worker: "gpus", Ref: first("filler", 0)}, recall}; !reflect.DeepEqual(got, want) {
 		t.Fatalf("when the slot becomes free: got %+v, want %+v", got, want)
 	}
 	got = step(AttemptReturned(recall))

@@ -104,10 +104,10 @@ func TestAWaitEndsInAPause(t *testing.T) {
 			if waited := l.now.Sub(began); (waited - c.wantWait).Abs() > c.wantWait/10 {
 				t.Errorf("the sweep waited for %s", waited)
 			}
-			if tries := len(l.starts) - startsBefore; tries < 5 || tries > 10+int(c.wantWait/(5*time.Minute)) {
+			if tries := len(l.starts) - startsBefore; tries < 5 || tries > 10+maxFailedProbes+int(c.wantWait/(5*time.Minute)) {
 				t.Errorf("the sweep tried %d times", tries)
 			}
-			if sw.State != sweeps.SweepPaused || sw.Failed != 10 || !strings.HasSuffix(sw.Reason, refusedError) {
+			if sw.State != sweeps.SweepPaused || sw.Failed != 10+maxFailedProbes || !strings.HasSuffix(sw.Reason, refusedError) {
 				t.Errorf("the sweep is %s (%s) with %+v", sw.State, sw.Reason, sw.Counts)
 			}
 		})

@@ -51,6 +51,8 @@ func (sw *sweep) countEnd(t *sweeps.Trial) {
 		ignoresNumbers := len(sw.policy.GridSizes) == 0 && t.Outcome.Class != sweeps.ClassDiverged
 		if kind := sw.errorKindOf(t.Outcome); kind == transientKind {
 			systemError = kind
+		} else if t.Outcome.HasRecurred() {
+			systemError, message = "", kind
 		} else if ignoresNumbers {
 			message = kind
 		}
@@ -78,7 +80,7 @@ func (s *State) pauseIfFailing(now time.Time, sw *sweep, t *sweeps.Trial) {
 	case hasFailed && reachedMaxFailures && sw.MayStartTrials():
 		s.pause(now, sw, fmt.Sprintf("%d trials have failed, and max_failures is %d. The last error: %s", sw.Counts.Failed, sw.policy.MaxFailures, t.Outcome.Message))
 	case hasFailed && s.isErrorRepeating(sw):
-		if !s.waitForOutage(now, sw, false) {
+		if !s.waitForOutage(now, sw, false) && !sw.needsUnlikeTry() {
 			s.pauseForError(now, sw, t.Outcome.Message)
 		}
 	case hasFailed && sw.Outage.IsActive() && len(t.Metrics) == 0: // an outage may change its error

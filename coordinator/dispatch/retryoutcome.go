@@ -3,39 +3,51 @@ package dispatch
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"swath/sweeps"
 )
 
-// Nobody has asked for the retry of a crash, so it must not hide the error, or cost what the crashed attempt has produced.
+// A retry must not hide an error, or cost what the crashed attempt has produced. Many scripts skip the work for which they find a directory.
 
 // earlierCrashOf returns the attempt for which a trial is retried, once another one has begun.
 func earlierCrashOf(t *sweeps.Trial) sweeps.PastAttempt {
-	for _, p := range slices.Backward(t.Past) {
-		if p.Outcome.MayPass() {
-			return p
-		}
+	if crashes := t.EarlierCrashes(); len(crashes) > 0 {
+		return crashes[0]
 	}
 	return sweeps.PastAttempt{Attempt: t.Attempt, Outcome: t.Outcome} // the record has only the latest attempts
 }
 
+// retryNote is part of the message of a crash that its retry has not replaced.
+const retryNote = "; its retry "
+
 // describeRetriedCrash names the crashed attempt, because its log is no longer the trial's latest.
 func describeRetriedCrash(crash sweeps.PastAttempt, endOfRetry string) string {
-	return fmt.Sprintf("%s (in attempt %d; its retry %s)", crash.Outcome.Message, crash.Attempt, endOfRetry)
+	if strings.Contains(crash.Outcome.Message, retryNote) {
+		return crash.Outcome.Message
+	}
+	return fmt.Sprintf("%s (in attempt %d%s%s)", crash.Outcome.Message, crash.Attempt, retryNote, endOfRetry)
 }
 
 // judgeRetry returns the outcome and the metrics that count for the attempt which a trial has just ended.
 func (sw *sweep) judgeRetry(t *sweeps.Trial, out sweeps.Outcome, metrics map[string]sweeps.Summary) (sweeps.Outcome, map[string]sweeps.Summary) {
-	if !sw.isRetriedCrash(t) {
-		return out, metrics
-	}
 	earlier := earlierCrashOf(t)
+	keepCrash := func(endOfRetry string) {
+		out.Class, out.ExitCode, out.Hint = earlier.Outcome.Class, earlier.Outcome.ExitCode, earlier.Outcome.Hint
+		out.Message = describeRetriedCrash(earlier, endOfRetry)
+	}
 	hasOtherError := out.Class.UsesRetry() && !out.OK() && sw.errorKindOf(out) != sw.errorKindOf(earlier.Outcome)
 	switch {
-	case earlier.Outcome.IsTransient(): // it says nothing about the trial
+	case out.OK() && earlier.Attempt < t.Attempt && sw.lacksResult(t, metrics):
+		keepCrash("reported no result")
+		metrics = t.Metrics
+	case !sw.isRetriedCrash(t): // the user has asked for this attempt, so its outcome counts
+		return out, metrics
+	case out.Class == sweeps.ClassStopped && sw.lacksResult(t, metrics):
+		out.Class = sweeps.ClassCancelled // which restores the error
+	case earlier.Outcome.LooksTransient(): // it says nothing about the trial
 	case out.OK() && resumedWithoutProgress(t, out, metrics): // the script may have skipped the step that fails
-		out.Class, out.ExitCode = earlier.Outcome.Class, earlier.Outcome.ExitCode
-		out.Message = describeRetriedCrash(earlier, "resumed from a checkpoint, and reported nothing new")
+		keepCrash("resumed from a checkpoint, and reported nothing new")
 	case hasOtherError && !sw.Outage.IsActive():
 		out.Message = describeRetriedCrash(earlier, "failed with: "+out.Describe())
 	}
@@ -43,6 +55,26 @@ func (sw *sweep) judgeRetry(t *sweeps.Trial, out sweeps.Outcome, metrics map[str
 		metrics = t.Metrics
 	}
 	return out, metrics
+}
+
+// lacksResult reports whether a retry has reported no value of the objective, although the script is known to report it. If the script
+// does not report the objective, the other metrics of the crashed attempt stand for it.
+func (sw *sweep) lacksResult(t *sweeps.Trial, metrics map[string]sweeps.Summary) bool {
+	objective := sw.policy.Objective
+	if objective == "" || sweeps.IsMeasurable(objective) {
+		return hasScriptMetrics(t.Metrics) && !hasScriptMetrics(metrics)
+	}
+	isKnown := t.Metrics[objective].Count > 0 || sw.MetricSource.Metric == objective
+	return isKnown && metrics[objective].Count == 0
+}
+
+func hasScriptMetrics(metrics map[string]sweeps.Summary) bool {
+	for name := range metrics {
+		if !sweeps.IsMeasurable(name) {
+			return true
+		}
+	}
+	return false
 }
 
 // resumedWithoutProgress reports whether the latest attempt began with an earlier one's checkpoint, and added neither a value nor a checkpoint.

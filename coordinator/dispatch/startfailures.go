@@ -59,6 +59,27 @@ func (s *State) recordStartFailure(now time.Time, sw *sweep, w *worker, t *sweep
 	s.excludeForStartFailures(now, sw)
 }
 
+// countsSetupAsCrash reports whether a setup has failed with a transient error, and no worker can start the trial. That is an outage, so the
+// sweep treats it like a crash before any metric, and holds it against no worker.
+func (s *State) countsSetupAsCrash(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) bool {
+	if !sw.retriesCrashes() || sweeps.FindTransientError(out.Message) == "" {
+		return false
+	}
+	mayStart := func(w *worker) bool {
+		if w.ID == t.Worker {
+			return !sw.isSetupDown && t.Losses == 0 // its second attempt shows whether the worker is broken
+		}
+		triesSoon := !sw.isSetupDown && (w.fitsNow(sw.request) || w.runsTrialOf(sw)) // other sweeps may occupy a worker for days
+		return s.mayStillStartTrials(sw, w) && (triesSoon || sw.hasStartedOn(w))
+	}
+	if sw.request.suitableWorkers.firstMatch(mayStart) != nil {
+		return t.Losses+1 >= s.cfg.MaxLosses && !s.deservesAnotherWorker(s.now, sw, s.workers[t.Worker], t)
+	}
+	sw.isSetupDown = true
+	clear(sw.startFailures)
+	return true
+}
+
 // excludeForStartFailures excludes the workers that repeatedly fail to start trials, while others start theirs.
 func (s *State) excludeForStartFailures(now time.Time, sw *sweep) {
 	if len(sw.startFailures) == 0 {

@@ -22,6 +22,7 @@ type health struct {
 	probations        map[sweeps.WorkerID]probation // of the workers that are suspended or excluded
 	// startDependsOnTrial says that a trial could not start on any worker that starts others, as when it names a dataset that nobody has.
 	startDependsOnTrial bool
+	isSetupDown         bool // the setup has failed transiently on all workers, and no trial has finished since
 }
 
 func newHealth() health {
@@ -76,6 +77,7 @@ func (s *State) recordWorkerSuccess(now time.Time, sw *sweep, w *worker, t *swee
 	sw.successfulWorkers[w.ID] = true
 	delete(sw.unpreparedWorkers, w.ID) // the start of a short trial is not reported
 	delete(sw.startFailures, w)
+	sw.isSetupDown = false
 	w.blamingUser = ""
 	s.recordSuccess(now, sw, &sw.workers, t, streakOfWorker(w))
 	if !sw.isSuspended(w) && isConclusive(t, sw.probations[w.ID].failedAfterMetric) {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"swath/sweeps"
 )
@@ -30,6 +31,39 @@ func (fs *Files) PreserveResultFiles(t *sweeps.Trial, artifacts []sweeps.Artifac
 		}
 		if k.Attempt > t.LastReplacedAttempt() {
 			err = errors.Join(err, fs.unpackAsArtifacts(k.Digest, sweeps.Artifact{Ref: t.LatestAttempt(), Name: sweeps.ReplacedDir(t.Attempt) + name, Saved: k.SavedAt, Worker: t.WorkerName}))
+		}
+	}
+	return err
+}
+
+// scheduleCrashCopies hands the trials that have finished after a crash to collectGarbage.
+func (fs *Files) scheduleCrashCopies(trials []*sweeps.Trial) {
+	for _, t := range trials {
+		if t.State == sweeps.TrialFinished && len(t.EarlierCrashes()) > 0 {
+			fs.garbageMu.Lock()
+			fs.recovered = append(fs.recovered, *t)
+			fs.garbageMu.Unlock()
+			fs.wakeCollector()
+		}
+	}
+}
+
+// removeCrashCopies removes the copies that were made before the retries of a trial, if it now has a result. They would escape the retention rule.
+func (fs *Files) removeCrashCopies(t *sweeps.Trial) error {
+	sw, err := fs.store.Sweep(string(t.Sweep))
+	if err != nil {
+		return err
+	}
+	file, err := fs.hooks.File(sw)
+	if err != nil {
+		return err
+	}
+	artifacts, err := fs.Artifacts.List(t.Sweep)
+	for _, attempt := range t.SupersededCrashes(file.Spec.Objective.Name) {
+		for _, a := range artifacts {
+			if a.Ref.Index == t.Index && strings.HasPrefix(a.Name, sweeps.ReplacedDir(attempt)) {
+				err = errors.Join(err, fs.cfg.Artifacts.Forget(a))
+			}
 		}
 	}
 	return err

@@ -47,3 +47,35 @@ func TestReplacedTrialGetsNoSecondChance(t *testing.T) {
 	harness.RunInProcess(t, "results", "s", "--sort", "index", "--columns", "index,state,attempts", "--format", "csv", "--home", home).
 		WantStdout(t, "0,finished,1\n1,failed,1\n2,finished,1\n3,finished,2\n")
 }
+
+func TestASearchLearnsAnErrorThatOnlyLooksTransient(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	file := harness.WriteTempFile(t, "s.yaml", `name: s
+method: bayes
+run_cap: 40
+seed: 1
+metric: {name: score, goal: maximize}
+command: [sh, -c, 'test $0 -le 160 || { echo "RuntimeError: No space left on device" >&2; exit 1; }; echo score=$0', '${batch}', '${dropout}']
+parameters: {batch: {min: 8, max: 256}, dropout: {min: 0.0, max: 0.5}}
+`)
+	harness.RunInProcess(t, "run", file, "--slots", "1", "--home", home)
+	states := harness.RunInProcess(t, "results", "s", "--columns", "state", "--limit", "99", "--format", "csv", "--home", home).Want(t, 0).Out
+	if finished, failed := strings.Count(states, "finished"), strings.Count(states, "failed"); finished+failed != 40 || finished < 25 {
+		t.Errorf("%d trials finished and %d failed, want at least 25 of 40 finished", finished, failed)
+	}
+}
+
+// Like pip, the installer mentions the network only before its last error.
+func TestASweepOutlastsAnOutageInItsSetup(t *testing.T) {
+	t.Parallel()
+	installer := harness.WriteTempFile(t, "install.sh", `echo >> "$0.runs"
+test $(wc -l < "$0.runs") -gt 14 && exit
+echo "WARNING: Retrying after connection broken by NewConnectionError" >&2
+echo "ERROR: No matching distribution found for torch" >&2
+exit 1
+`)
+	file := harness.WriteTempFile(t, "s.yaml", "name: s\nmethod: grid\nmetric: {name: loss}\nsetup: sh "+installer+
+		"\ncommand: [sh, -c, 'echo loss=$0', '${x}']\nparameters: {x: {min: 1, max: 20}}\n")
+	harness.RunInProcess(t, "run", file, "--slots", "1", "--home", t.TempDir()).Want(t, 0).WantStdout(t, "20 finished")
+}

@@ -5,6 +5,7 @@ package smoke_test
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"swath/test/harness"
@@ -48,5 +49,55 @@ func TestASecondChanceKeepsTheFilesOfTheCrashedRun(t *testing.T) {
 		if text, err := os.ReadFile(filepath.Join(out, name)); string(text) != "attempt 1\n" {
 			t.Errorf("%s has %q; error %v", name, text, err)
 		}
+	}
+}
+
+func TestARetryThatDoesNothingKeepsTheCrashAndItsModel(t *testing.T) {
+	t.Parallel()
+	done := filepath.Join(t.TempDir(), "done")
+	swath := runCrashingGrid(t, `
+  test -e `+done+`$SWATH_INDEX && exit 0
+  touch `+done+`$SWATH_INDEX
+  echo loss=0.$((5 + SWATH_INDEX))
+  echo trained > "$SWATH_CHECKPOINT_DIR/model"
+  echo '{"checkpoint": "model", "step": 1}' >> "$SWATH_REPORT"
+  test $SWATH_INDEX = 0 || { echo "KeyError: test" >&2; exit 1; }
+`)
+	swath("results", "s", "--columns", "index,state,attempts,loss,error", "--format", "csv").WantStdout(t, "1,failed,2,0.6,", "KeyError: test (in attempt 1")
+	out := filepath.Join(t.TempDir(), "model")
+	swath("checkpoints", "get", "s/1", "--out", out).Want(t, 0)
+	if text, err := os.ReadFile(filepath.Join(out, "model")); string(text) != "trained\n" {
+		t.Errorf("the model has %q; error %v", text, err)
+	}
+}
+
+func TestASuccessfulSecondChanceLeavesNoCopies(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	for name, save := range map[string]string{
+		"resumes": `echo "$TEXT" > "$SWATH_CHECKPOINT_DIR/model"; echo '{"checkpoint": "model", "step": 1}' >> "$SWATH_REPORT"`,
+		"repeats": "true",
+	} {
+		file := harness.WriteTempFile(t, "s.yaml", "name: "+name+`
+method: grid
+metric: {name: loss}
+parameters: {x: {values: [0, 1]}}
+command:
+- sh
+- -c
+- |
+  TEXT="attempt $SWATH_INDEX.$SWATH_ATTEMPT"
+  echo "$TEXT" > "$SWATH_ARTIFACT_DIR/table"
+  `+save+`
+  test "$TEXT" != "attempt 1.1" || exit 1
+  echo loss=0.5
+`)
+		harness.RunInProcess(t, "run", file, "--slots", "1", "--home", home).Want(t, 0).WantStderr(t, "second chance")
+		if list := harness.RunInProcess(t, "artifacts", name, "--home", home).Want(t, 0).WantStdout(t, "table"); strings.Contains(list.Out, "replaced") {
+			t.Errorf("%s: the artifacts are\n%s", name, list.Out)
+		}
+	}
+	if copies, err := filepath.Glob(filepath.Join(home, "artifacts", "*", "*", "replaced")); len(copies) > 0 || err != nil {
+		t.Errorf("the worker keeps %v; error %v", copies, err)
 	}
 }

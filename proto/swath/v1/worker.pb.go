@@ -2004,10 +2004,11 @@ func (x *Returned) GetRef() *AttemptRef {
 // Forget tells the worker to drop an attempt: its end is recorded, or it was superseded.
 // The worker kills the attempt's process if it still runs.
 type Forget struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ref           *AttemptRef            `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Ref             *AttemptRef            `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
+	SupersededCrash int32                  `protobuf:"varint,2,opt,name=superseded_crash,json=supersededCrash,proto3" json:"superseded_crash,omitempty"` // a crashed attempt whose artifacts under replaced/ the trial's result has made useless; 0 for none
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Forget) Reset() {
@@ -2045,6 +2046,13 @@ func (x *Forget) GetRef() *AttemptRef {
 		return x.Ref
 	}
 	return nil
+}
+
+func (x *Forget) GetSupersededCrash() int32 {
+	if x != nil {
+		return x.SupersededCrash
+	}
+	return 0
 }
 
 // Started reports that the attempt's process runs. Workers send durations, not times, because
@@ -3109,9 +3117,10 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x06Recall\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\"2\n" +
 	"\bReturned\x12&\n" +
-	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\"0\n" +
+	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\"[\n" +
 	"\x06Forget\x12&\n" +
-	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\"\x7f\n" +
+	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12)\n" +
+	"\x10superseded_crash\x18\x02 \x01(\x05R\x0fsupersededCrash\"\x7f\n" +
 	"\aStarted\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12+\n" +
 	"\x03ago\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x03ago\x12\x1f\n" +
