@@ -59,3 +59,27 @@ func TestOneLineIsBoundedAndWhole(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestTheDirectCausesOfAnExceptionMayBeTransient(t *testing.T) {
+	raise := func(exception string) string {
+		return "Traceback (most recent call last):\n  File \"train.py\", line 7, in <module>\n    main()\n" + exception + "\n"
+	}
+	const (
+		caused  = "\nThe above exception was the direct cause of the following exception:\n\n"
+		handled = "\nDuring handling of the above exception, another exception occurred:\n\n"
+	)
+	refused, wrapped := raise("httpx.ConnectError: [Errno 111] Connection refused"), raise("StoreError: no such dataset")
+	for stderr, want := range map[string]bool{
+		refused + caused + wrapped:                    true,
+		refused + caused + wrapped + caused + wrapped: true,
+		raise("TimeoutError") + caused + wrapped:      true,
+		raise("OSError: " + strings.Repeat("long ", 40) + "Connection refused" + strings.Repeat(" advice", 20)): true,
+		refused + handled + wrapped:                                                false,
+		refused + caused + wrapped + handled + wrapped:                             false,
+		wrapped + "wandb: Network error (ConnectionError), entering retry loop.\n": false,
+	} {
+		if o := (exitInfo{code: 1, stderr: stderr}).outcome(); o.IsTransient() != want {
+			t.Errorf("%q: transient is %v, want %v; the output was\n%s", o.Message, !want, want, stderr)
+		}
+	}
+}

@@ -11,6 +11,8 @@ import (
 type cause struct {
 	line string // says why: the exception
 	text string // the whole message, without the traceback's lines of source
+	// origins are the first lines of a Python exception and of its direct causes, in full.
+	origins []string
 }
 
 // causeOf finds the error that ended a program on its standard error. If nothing there explains the end,
@@ -29,13 +31,13 @@ func causeOf(stderr, stdout string) cause {
 		return c
 	}
 	if notice := messageLines(trailingBannerText(stderr)); len(notice) > 0 {
-		return cause{oneLine(notice[0]), strings.Join(notice, "\n")}
+		return cause{line: oneLine(notice[0]), text: strings.Join(notice, "\n")}
 	}
 	last := lastProgramLine(lines)
 	if last < 0 {
 		return cause{}
 	}
-	return cause{oneLine(lines[last]), strings.Join(lines[last:], "\n")}
+	return cause{line: oneLine(lines[last]), text: strings.Join(lines[last:], "\n")}
 }
 
 // leadingUsageError finds the refusal of an argument that a program begins with, above its whole usage. Whatever follows the usage says less.
@@ -44,7 +46,7 @@ func leadingUsageError(lines []string) (cause, bool) {
 	startsUsage := func(line string) bool { return strings.HasPrefix(strings.ToLower(strings.TrimSpace(line)), "usage") }
 	for i, line := range lines[:min(first, len(lines))] {
 		if IsArgumentError(line) && slices.ContainsFunc(lines[i+1:], startsUsage) {
-			return cause{oneLine(line), strings.Join(lines, "\n")}, true
+			return cause{line: oneLine(line), text: strings.Join(lines, "\n")}, true
 		}
 	}
 	return cause{}, false
@@ -71,7 +73,7 @@ func trailingBannerText(text string) string {
 // fails as well. Errors that came earlier were handled by the program.
 func findFatalError(lines []string) (cause, bool) {
 	if i := goPanicLine(lines); i >= 0 {
-		return cause{oneLine(lines[i]), lines[i]}, true
+		return cause{line: oneLine(lines[i]), text: lines[i]}, true
 	}
 	if c, ok := pythonException(lines); ok {
 		return c, true
@@ -87,17 +89,17 @@ func lastErrorIn(lines []string) (cause, bool) {
 		case childFailed().MatchString(line): // skipped: the child said why, further up
 		case errorMetric().MatchString(line): // skipped: a metric, as in "test error: 0.12"
 		case exception().MatchString(line):
-			return cause{lineWithContinuation(lines, i), strings.Join(lines[i:], "\n")}, true
+			return cause{line: lineWithContinuation(lines, i), text: strings.Join(lines[i:], "\n")}, true
 		case errorLine().MatchString(line):
-			return cause{lineWithContinuation(lines, i), strings.Join(lines[last:], "\n")}, true
+			return cause{line: lineWithContinuation(lines, i), text: strings.Join(lines[last:], "\n")}, true
 		}
 	}
 	for i := len(lines) - 1; i >= 0; i-- { // without the word error
 		if i > 0 && strings.EqualFold(lines[i], "usage:") { // what is wrong stands above it
-			return cause{lineWithContinuation(lines, i-1), strings.Join(lines[i-1:], "\n")}, true
+			return cause{line: lineWithContinuation(lines, i-1), text: strings.Join(lines[i-1:], "\n")}, true
 		}
 		if rejectionLine().MatchString(lines[i]) {
-			return cause{lineWithContinuation(lines, i), strings.Join(lines[i:], "\n")}, true
+			return cause{line: lineWithContinuation(lines, i), text: strings.Join(lines[i:], "\n")}, true
 		}
 	}
 	return cause{}, false

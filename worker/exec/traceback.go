@@ -23,12 +23,15 @@ type raisedException struct {
 	nameLine int  // of the line that names the exception
 	end      int  // of the next traceback, or the number of lines
 	chained  bool // it was caused by the exception before, or raised while that was handled
+	isCaused bool // of those two, the first holds
 	nonFatal bool // the program did not die of it
 }
 
+const directCauseLine = "The above exception was the direct cause"
+
 // isExceptionChainLine reports whether a line says that the next exception follows from the one before.
 func isExceptionChainLine(line string) bool {
-	return strings.HasPrefix(line, "During handling of the above exception") || strings.HasPrefix(line, "The above exception was the direct cause")
+	return strings.HasPrefix(line, "During handling of the above exception") || strings.HasPrefix(line, directCauseLine)
 }
 
 // pythonException finds the exception that ended a Python program. If exceptions were raised while
@@ -50,7 +53,19 @@ func pythonException(lines []string) (cause, bool) {
 			return c, true // what the launched program said
 		}
 	}
-	return cause{line: raised.summaryLine(lines), text: chainMessages(lines, all[:fatal+1])}, true
+	return cause{line: raised.summaryLine(lines), text: chainMessages(lines, all[:fatal+1]), origins: directCauses(lines, all[:fatal+1])}, true
+}
+
+// directCauses returns the first lines of the last exception and of its direct causes. An exception that was only being handled is none:
+// a script that falls back after a network error may then fail for its own reasons.
+func directCauses(lines []string, all []raisedException) (causes []string) {
+	for _, raised := range slices.Backward(all) {
+		causes = append(causes, lines[raised.nameLine])
+		if !raised.isCaused {
+			break
+		}
+	}
+	return causes
 }
 
 // lastFatalIndex returns the index of the last exception that may have ended the program, or else that of the last one.
@@ -125,6 +140,7 @@ func findTracebacks(lines []string) (all []raisedException) {
 		raised := raisedException{
 			start: i, nameLine: i + 1, end: len(lines),
 			chained:  len(all) > 0 && isExceptionChainLine(previousLine),
+			isCaused: strings.HasPrefix(previousLine, directCauseLine),
 			nonFatal: strings.HasPrefix(previousLine, "Exception ignored in") || strings.HasPrefix(previousLine, "Exception in thread"),
 		}
 
