@@ -60,6 +60,7 @@ type fate struct {
 	evaluation float64       // the share of that length that follows the last epoch, in silence
 	err        string        // empty unless it fails
 	inOutage   bool          // the error is that of an outage
+	inSetup    bool          // the error comes before the script starts
 	hangs      bool
 	isPruned   bool
 	isQuiet    bool // it prints only at its end
@@ -174,6 +175,18 @@ func invalidIf(applies trialFilter) fateCause {
 func invalidRegion(share float64) fateCause {
 	return invalidIf(func(l *luck, trial int64) bool { return l.draws[trial] < share })
 }
+
+// fillsSharedMemoryIf is like invalidIf, with an error that looks transient.
+func fillsSharedMemoryIf(applies trialFilter) fateCause {
+	return func(l *luck, trial int64, _ bool, f *fate) {
+		if applies(l, trial) {
+			f.failAtOnce(l.rng, fmt.Sprintf("RuntimeError: unable to write to file </torch_%d_4>: No space left on device (28)", trial))
+		}
+	}
+}
+
+// outageHitsSetup moves the error of an outage into the setup, as if each attempt ran in a new job of a cluster.
+func outageHitsSetup(_ *luck, _ int64, _ bool, f *fate) { f.inSetup = f.inOutage }
 
 func crashesLateIf(applies trialFilter) fateCause {
 	return func(l *luck, trial int64, _ bool, f *fate) {
@@ -302,6 +315,9 @@ func misfortunes() []misfortune {
 	add("invalid 40% of random", kindInvalid, scoreRandom, invalidRegion(0.4))
 	add("invalid 75% of random", kindInvalid, scoreRandom, invalidRegion(0.75))
 	add("invalid 60% of search", kindInvalid, scoreSearch, invalidRegion(0.6))
+	add("looks transient, last 14", kindInvalid, scoreGrid, fillsSharedMemoryIf(func(_ *luck, trial int64) bool { return trial >= scoreTrials-14 }))
+	add("looks transient, 75% of random", kindInvalid, scoreRandom, fillsSharedMemoryIf(func(l *luck, trial int64) bool { return l.draws[trial] < 0.75 }))
+	add("looks transient, 60% of search", kindInvalid, scoreSearch, fillsSharedMemoryIf(func(l *luck, trial int64) bool { return l.draws[trial] < 0.6 }))
 	add("3 crash late", kindInvalid, scoreGrid, threeCrashLate)
 	add("block crashes late", kindInvalid, scoreGrid, crashesLateIf(func(l *luck, trial int64) bool { return trial/scoreBlockSize == max(l.block, 1) }))
 
@@ -323,6 +339,8 @@ func misfortunes() []misfortune {
 			add("outage 20m at start "+err.name, kindOutage, scoreGrid, outageAtStart(20*time.Minute, err.text))
 		}
 	}
+	add("outage 20m in setup", kindOutage, scoreGrid, laterOutage(20*time.Minute, varyingSystem), outageHitsSetup)
+	add("outage 30s at start in setup", kindOutage, scoreGrid, outageAtStart(30*time.Second, varyingSystem), outageHitsSetup)
 	add("block + outage 20m", kindOutage, scoreGrid, invalidBlock, laterOutage(20*time.Minute, unknown))
 	add("late crash + outage 3h", kindOutage, scoreGrid, threeCrashLate, laterOutage(3*time.Hour, system))
 	add("chance 20% + outage 20m", kindOutage, scoreGrid, crashesByChance(0.2), laterOutage(20*time.Minute, unknown))

@@ -253,11 +253,15 @@ func (n *night) start(e Start) {
 		a.prunedAt, a.ends = a.ends, forever // only the dispatcher's Stop ends it
 	case a.hangs:
 		a.ends = forever
+	case a.inSetup:
+		a.outcome = sweeps.Outcome{Class: sweeps.ClassLost, ExitCode: -1, SetupFailed: true, Message: fmt.Sprintf("the setup of worker %s failed: %s", e.Worker, a.err)}
 	case a.err != "":
 		a.outcome = exitWith(a.err)
 	}
 	n.running = append(n.running, a)
-	n.step(AttemptStarted{Worker: e.Worker, Ref: e.Ref})
+	if !a.inSetup {
+		n.step(AttemptStarted{Worker: e.Worker, Ref: e.Ref})
+	}
 	if n.misfortune.method == scoreSearch && e.Ref.Attempt == 1 && n.isSearchMisled() {
 		n.result.misled++
 	}
@@ -348,6 +352,9 @@ func (n *night) exit(a *nightAttempt) {
 	ran := n.now - a.began
 	epochs := a.epochsAfter(ran)
 	exited := AttemptExited{Worker: a.Worker, Ref: a.Ref, Outcome: a.outcome, Ran: ran}
+	if a.inSetup {
+		exited.Ran = 0
+	}
 	if epochs > 0 {
 		exited.Metrics = map[string]sweeps.Summary{"loss": {Count: epochs}}
 	}
