@@ -1,7 +1,6 @@
 package worker
 
 import (
-	"cmp"
 	"path/filepath"
 	"time"
 
@@ -67,8 +66,7 @@ func (at *attempt) attributeToWandbRun(end exec.End) sweeps.Outcome {
 		return end.Outcome
 	}
 	at.pooledDir = nil // the next attempt must not find this end
-	limit := cmp.Or(at.start.Timeout, at.task.Timeout)
-	finishedAtLimit := at.start.TimeoutFinishes && end.Ended.Sub(end.Began) >= limit
+	finishedAtLimit := at.start.TimeoutFinishes && !end.Ended.Before(at.deadline(end.Began))
 	if end.Class != sweeps.ClassOK || end.ExitCode != 0 || finishedAtLimit {
 		return end.Outcome
 	}

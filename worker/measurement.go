@@ -24,12 +24,19 @@ type attemptMeter struct {
 	mu          sync.Mutex
 	startNumber int64              // the count of started scripts at its own start; 0 unless it runs
 	measured    sweeps.Measurement // without the time
+	gpu         gpu.Meter
 
 	silentSince atomic.Pointer[time.Time] // nil unless this agent has stopped the script for its silence
 }
 
 // meterFile, in an attempt's directory, has what was measured so far, for an agent that takes the attempt over.
 const meterFile = "meter.json"
+
+// savedMeter is the content of meterFile.
+type savedMeter struct {
+	sweeps.Measurement
+	GPU gpu.Meter `json:"gpu,omitzero"`
+}
 
 // measures reports whether the attempt's sweep has a measured metric.
 func (at *attempt) measures(metric string) bool {
@@ -46,14 +53,17 @@ func (at *attempt) samplesMemory() bool {
 
 // saveMeter needs the meter's lock.
 func (at *attempt) saveMeter() {
-	_ = fileio.ReplaceJSON(filepath.Join(at.dir, meterFile), at.measuredSoFar()) // an agent that needs the file also warns about missed samples
+	saved := savedMeter{at.measuredSoFar(), at.meter.gpu}
+	_ = fileio.ReplaceJSON(filepath.Join(at.dir, meterFile), saved) // an agent that needs the file also warns about missed samples
 }
 
 // restoreMeter continues from what an earlier agent has measured. hasRunAlone says that the script may have run without an agent.
 func (at *attempt) restoreMeter(hasRunAlone bool) {
 	if at.uploads.Measure != nil {
-		err := fileio.ReadJSON(filepath.Join(at.dir, meterFile), &at.meter.measured)
-		at.meter.measured = at.meter.measured.Plus(sweeps.Measurement{MissedSamples: hasRunAlone || err != nil})
+		var saved savedMeter
+		err := fileio.ReadJSON(filepath.Join(at.dir, meterFile), &saved)
+		at.meter.gpu = saved.GPU
+		at.meter.measured = saved.Plus(sweeps.Measurement{MissedSamples: hasRunAlone || err != nil})
 	}
 }
 
@@ -107,7 +117,8 @@ func (at *attempt) finalMeasurement(out sweeps.Outcome, read exec.Position) (*sw
 func (at *attempt) measureUntil(end time.Time) sweeps.Measurement {
 	ran, ago := at.runTimeAndAge()
 	omitted := min(max(time.Since(end)-ago, 0), ran)
-	own := sweeps.Measurement{Seconds: (ran - omitted).Seconds()}
+	omitted += exec.LoadSuspensions(at.dir).TotalUntil(end)
+	own := sweeps.Measurement{Seconds: max(ran-omitted, 0).Seconds()}
 	if _, out := at.phaseAndOutcome(); out != nil && out.Measurement != nil {
 		own = own.Plus(*out.Measurement)
 	}
@@ -132,14 +143,50 @@ func (at *attempt) watchPeakMemory(proc process) {
 		sample := sweeps.Measurement{Memory: usage.PeakMemoryOfTree(proc.Pid())}
 		if at.samplesGPUs() {
 			reading, _ := gpu.Read(at.haltCtx) // the GPU tracker reports a driver that fails
-			own := gpu.Trial{PID: proc.Pid(), Report: exec.ReportFile(at.dir), GPUs: at.start.GPUs}
-			if bytes := reading.UsageOf(own, at.agent.trialsOnGPUs()).Memory; bytes != nil {
+			if bytes := at.gpuUsage(reading, at.agent.trialsOnGPUs()).Memory; bytes != nil {
 				sample.GPUMemory = *bytes / sweeps.GiB
 			}
 		}
 		at.addSample(sample)
 		pause = max(minPause, min(costFactor*time.Since(began), time.Since(proc.StartTime())/minSamples))
 	}
+}
+
+// recordGPUBaseline records how much memory other programs use on the attempt's GPUs, before its script starts. A reading delays the start, so
+// only a sweep that has this memory as a metric gets a new one.
+func (at *attempt) recordGPUBaseline() {
+	if len(at.start.GPUs) == 0 {
+		return
+	}
+	g := at.agent.gpus
+	baseline := map[string]int64{}
+	g.mu.Lock()
+	for _, share := range at.start.GPUs {
+		baseline[share.GPU] = g.background.BaselineMemory(share.GPU)
+	}
+	g.mu.Unlock()
+	if at.samplesGPUs() {
+		reading, _ := gpu.Read(at.haltCtx) // the GPU tracker reports a driver that fails
+		for _, d := range reading.Devices {
+			baseline[d.ID] = d.Used
+		}
+	}
+	at.meter.mu.Lock()
+	defer at.meter.mu.Unlock()
+	at.meter.gpu = gpu.Meter{Baseline: baseline}
+}
+
+// gpuUsage returns what a reading shows of the attempt, which is one of the trials.
+func (at *attempt) gpuUsage(reading gpu.Reading, trials []gpu.Trial) gpu.Usage {
+	m := &at.meter
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	wasListed := m.gpu.IsListed
+	used := m.gpu.Observe(reading, gpu.Trial{Report: exec.ReportFile(at.dir), GPUs: at.start.GPUs}, trials)
+	if m.gpu.IsListed && !wasListed {
+		m.measured.GPUMemory = 0 // what the devices gained until now may belong to other programs
+	}
+	return used
 }
 
 func (at *attempt) addSample(sample sweeps.Measurement) {

@@ -8,8 +8,8 @@ import (
 )
 
 // watchSilence measures for how long the attempt has printed and reported nothing, and stops it at its sweep's silence_timeout. Loggers count,
-// too, because their metrics are added to the report. It counts ticks instead of reading a clock, so that the time in which the machine
-// sleeps, or the job is suspended, does not count.
+// too, because their metrics are added to the report. The agent has its own clock for this, because a script may wait for a stopped agent,
+// as the W&B client does.
 func (at *attempt) watchSilence() {
 	if at.isSecondaryNode() { // most programs print on the first machine only
 		return
@@ -20,6 +20,7 @@ func (at *attempt) watchSilence() {
 		interval = min(interval, max(limit/ticksPerLimit, time.Millisecond))
 	}
 	at.agent.pool.Go(func() {
+		clock := exec.NewAwakeClock(time.Now(), interval, interval)
 		tick := time.NewTicker(interval)
 		defer tick.Stop()
 		activity := sweeps.Activity{Ref: at.start.Ref}
@@ -32,8 +33,9 @@ func (at *attempt) watchSilence() {
 				return
 			case <-tick.C:
 			}
-			activity.Age += interval
-			activity.Silence += interval
+			awake, _ := clock.Tick(time.Now())
+			activity.Age += awake
+			activity.Silence += awake
 			if written := exec.LastWritten(at.dir); !written.Equal(lastWritten) {
 				lastWritten, activity.Silence = written, 0
 			}

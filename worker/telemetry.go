@@ -6,7 +6,6 @@ import (
 
 	"swath/proto/wire"
 	"swath/sweeps"
-	"swath/worker/exec"
 	"swath/worker/gpu"
 	"swath/worker/usage"
 )
@@ -73,8 +72,7 @@ func (a *Agent) trialsToMeasure() (list []usage.Trial) {
 		if len(at.start.GPUs) > 0 && !readAt.IsZero() {
 			t.GPUs = sweeps.CountGPUs(at.start.GPUs)
 			t.GPUReadAt = readAt
-			on := gpu.Trial{PID: t.PID, Report: exec.ReportFile(at.dir), GPUs: at.start.GPUs}
-			t.GPU = func() gpu.Usage { return reading.UsageOf(on, trials) }
+			t.GPU = func() gpu.Usage { return at.gpuUsage(reading, trials) }
 		}
 		list = append(list, t)
 	}

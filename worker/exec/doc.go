@@ -7,7 +7,7 @@
 //   - The attempt directory holds everything of one attempt: the parameters (params.json),
 //     the report file (report.jsonl), standard output and error (stdout, stderr), the
 //     checkpoint and artifacts directories unless they are elsewhere, process.json while the
-//     trainer runs, and ended.json if the end had to be saved.
+//     trainer runs, suspensions.json after a suspension, and ended.json if the end had to be saved.
 //   - The leader is the process that was started; its group is all its descendants that
 //     did not leave the group on purpose.
 //
@@ -17,6 +17,7 @@
 //     worker: a trainer survives its worker, and a slow worker slows no trainer.
 //   - Everything that ends an attempt early (cancel, time limit, shutdown) is a stop:
 //     SIGTERM to the group, SIGKILL after the grace. The first stop decides the class.
+//   - A suspension counts toward no time limit and no duration; see [AwakeClock] and suspension.go.
 //   - An attempt ends with its leader. Processes that are left in the group are ended
 //     before the attempt counts as done. After a stop they have the rest of the grace: a
 //     shell dies at once, but the trainer in it may still be writing its checkpoint.

@@ -5,6 +5,7 @@ package exec
 import (
 	"errors"
 	"os"
+	"os/signal"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -25,6 +26,8 @@ func terminateGroup(leader *os.Process) {
 	_ = unix.Kill(-leader.Pid, unix.SIGTERM)
 	_ = unix.Kill(-leader.Pid, unix.SIGCONT)
 }
+
+func notifyOfContinue(c chan<- os.Signal) { signal.Notify(c, unix.SIGCONT) }
 
 func killGroup(leader *os.Process) { _ = unix.Kill(-leader.Pid, unix.SIGKILL) }
 

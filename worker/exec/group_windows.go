@@ -106,3 +106,6 @@ func groupAlive(leader *os.Process) bool {
 		uintptr(unsafe.Pointer(&accounting)), uint32(unsafe.Sizeof(accounting)), nil)
 	return err == nil && accounting.active > 0
 }
+
+// notifyOfContinue does nothing, because Windows has no SIGCONT.
+func notifyOfContinue(chan<- os.Signal) {}

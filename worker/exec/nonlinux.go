@@ -20,6 +20,9 @@ func newOOMCounter() oomCounter { return oomCounter{} }
 
 func (oomCounter) hasGrown() bool { return false }
 
+// isStopped is not known.
+func isStopped(int) bool { return false }
+
 // processIdentity is not known: orphans are left alone.
 func processIdentity(int) string { return "" }
 

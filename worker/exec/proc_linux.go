@@ -18,10 +18,11 @@ import (
 
 // procStat has the fields of /proc/PID/stat that swath needs.
 type procStat struct {
-	zombie bool // has ended, and its parent has not reaped it
-	parent int
-	group  int
-	start  string // the clock tick since the boot
+	zombie  bool // has ended, and its parent has not reaped it
+	stopped bool // by a signal
+	parent  int
+	group   int
+	start   string // the clock tick since the boot
 	// hasEnvironment is false for kernel threads, and for processes that are exiting or have no variables.
 	hasEnvironment bool
 }
@@ -43,13 +44,19 @@ func readStat(pid int) (procStat, bool) {
 		return procStat{}, false
 	}
 	state := fields[0][0]
-	st := procStat{zombie: state == 'Z' || state == 'X', parent: parent, group: group, start: string(fields[19])}
+	st := procStat{zombie: state == 'Z' || state == 'X', stopped: state == 'T', parent: parent, group: group, start: string(fields[19])}
 	const memorySize, codeStart, envStart, envEnd = 20, 23, 47, 48
 	if len(fields) > envEnd {
 		isLoadingProgram := state != 'S' && string(fields[memorySize]) != "0" && string(fields[codeStart]) == "0"
 		st.hasEnvironment = isLoadingProgram || !bytes.Equal(fields[envStart], fields[envEnd])
 	}
 	return st, true
+}
+
+// isStopped reports whether a signal has stopped a process.
+func isStopped(pid int) bool {
+	st, _ := readStat(pid)
+	return st.stopped
 }
 
 // processIdentity identifies a process beyond its number: the machine's boot and the clock tick at

@@ -153,6 +153,9 @@ func totalMemory(list []Process) (total int64) {
 // evicts it.
 func (b *Background) UnavailableMemory(id string) int64 { return b.devices[id].unavailableMemory }
 
+// BaselineMemory returns how much of a device's memory was in use in the last reading in which no trial had the device.
+func (b *Background) BaselineMemory(id string) int64 { return b.devices[id].baselineMemory }
+
 // FreeMemory returns the free memory of a device that large, idle processes occupy; otherwise 0.
 func (b *Background) FreeMemory(id string) int64 { return b.devices[id].freeMemory }
 

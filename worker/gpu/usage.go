@@ -14,13 +14,22 @@ type Usage struct {
 	Size *float64
 }
 
-// UsageOf returns what the devices of one of the trials did. Where its processes cannot be seen, as in many containers, the memory
-// is known only if the trial has the devices to itself.
-func (r Reading) UsageOf(t Trial, trials []Trial) (u Usage) {
+// Meter follows the usage of one trial. Where the trial's processes cannot be seen, as in many containers, its memory is what a device has
+// gained since the start, and is known only if the trial has the device to itself.
+type Meter struct {
+	// Baseline is the memory of other programs, by the device's ID: the least that was in use at the trial's start or since.
+	Baseline map[string]int64 `json:"baseline,omitempty"`
+	// IsListed says that a reading has had the memory of one of the trial's processes. From then on, only its processes count.
+	IsListed bool `json:"listed,omitempty"`
+}
+
+// Observe returns what the devices of one of the trials did at the time of a reading.
+func (m *Meter) Observe(r Reading, t Trial, trials []Trial) (u Usage) {
 	own := map[string]int64{}
 	for _, p := range r.Processes {
 		if owner, _ := owningTrial(p.PID, trials); owner != nil && owner.Report == t.Report && p.Memory > 0 {
 			own[p.GPU] += p.Memory
+			m.IsListed = true
 		}
 	}
 	var busy, power []float64
@@ -38,8 +47,11 @@ func (r Reading) UsageOf(t Trial, trials []Trial) (u Usage) {
 			u.Size = &size
 		}
 		memory := own[d.ID]
-		if memory == 0 && t.hasWholeDevice(d.ID) {
-			memory = d.Used
+		if !m.IsListed && t.hasWholeDevice(d.ID) {
+			memory = d.Used - m.Baseline[d.ID]
+		}
+		if memory < 0 { // another program has freed memory
+			m.Baseline[d.ID] = d.Used
 		}
 		if memory > 0 && (u.Memory == nil || float64(memory) > *u.Memory) {
 			u.Memory = new(float64(memory))

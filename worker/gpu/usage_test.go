@@ -28,7 +28,7 @@ func TestUseCoversOnlyTheTrialsOwnDevices(t *testing.T) {
 		{"a shared device", []sweeps.GPUShare{{GPU: "a", Part: sweeps.WholeGPU / 2}}, [4]float64{20, 100, unknown, 80}},
 		{"a device without readings", []sweeps.GPUShare{{GPU: "silent", Part: sweeps.WholeGPU}}, [4]float64{unknown, unknown, unknown, unknown}},
 	} {
-		u := r.UsageOf(Trial{GPUs: c.gpus}, nil)
+		u := new(Meter).Observe(r, Trial{GPUs: c.gpus}, nil)
 		if got := [4]float64{value(u.Busy), value(u.Power), value(u.Memory), value(u.Size)}; got != c.want {
 			t.Errorf("%s: got %v, want %v", c.name, got, c.want)
 		}
