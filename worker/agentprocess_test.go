@@ -64,7 +64,7 @@ func leaked() string {
 		left = nil
 		buf := make([]byte, 1<<20)
 		for _, g := range strings.Split(string(buf[:runtime.Stack(buf, true)]), "\n\n")[1:] { // this one comes first
-			if strings.Contains(g, "swath/worker") {
+			if strings.Contains(g, "swath/worker") && !strings.Contains(g, "exec.recordContinueSignals") { // there is one for the whole process
 				left = append(left, g)
 			}
 		}

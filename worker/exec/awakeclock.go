@@ -47,12 +47,15 @@ var continuedAt atomic.Pointer[time.Time]
 var watchContinueSignals = sync.OnceFunc(func() {
 	signals := make(chan os.Signal, 1)
 	notifyOfContinue(signals)
-	go func() {
-		for range signals {
-			continuedAt.Store(new(time.Now()))
-		}
-	}()
+	go recordContinueSignals(signals)
 })
+
+// recordContinueSignals runs for as long as the process.
+func recordContinueSignals(signals <-chan os.Signal) {
+	for range signals {
+		continuedAt.Store(new(time.Now()))
+	}
+}
 
 func wasContinuedSince(t time.Time) bool {
 	time.Sleep(clockResolution) // overdue timers may fire before the signal is handled
