@@ -66,6 +66,8 @@ func TestSuspensionsDoNotCountAsTraining(t *testing.T) {
 			if seconds, _ := s.values("duration_s"); seconds[0] < 1 || seconds[0] > atMost {
 				t.Errorf("the time is %g s, want 1 to %g s", seconds[0], atMost)
 			}
+			s.swath("results", "s", "--where", fmt.Sprintf("duration_s >= 1 && duration_s <= %g", atMost), "--columns", "n", "--format", "jsonl").
+				WantStdout(t, `{"n":1}`)
 			if accuracy, _ := s.values("acc"); accuracy[0] != 1 {
 				t.Error("the script was stopped before its end")
 			}
