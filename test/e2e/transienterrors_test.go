@@ -3,9 +3,11 @@
 package e2e_test
 
 import (
+	"os"
 	"strings"
 	"testing"
 
+	"swath/internal/testutil"
 	"swath/test/harness"
 )
 
@@ -69,13 +71,17 @@ parameters: {batch: {min: 8, max: 256}, dropout: {min: 0.0, max: 0.5}}
 // Like pip, the installer mentions the network only before its last error.
 func TestASweepOutlastsAnOutageInItsSetup(t *testing.T) {
 	t.Parallel()
-	installer := harness.WriteTempFile(t, "install.sh", `echo >> "$0.runs"
-test $(wc -l < "$0.runs") -gt 14 && exit
+	installer := harness.WriteTempFile(t, "install.sh", `test -e "$0.repaired" && exit
 echo "WARNING: Retrying after connection broken by NewConnectionError" >&2
 echo "ERROR: No matching distribution found for torch" >&2
 exit 1
 `)
 	file := harness.WriteTempFile(t, "s.yaml", "name: s\nmethod: grid\nmetric: {name: loss}\nsetup: sh "+installer+
 		"\ncommand: [sh, -c, 'echo loss=$0', '${x}']\nparameters: {x: {min: 1, max: 20}}\n")
-	harness.RunInProcess(t, "run", file, "--slots", "1", "--home", t.TempDir()).Want(t, 0).WantStdout(t, "20 finished")
+	run := harness.Start(t, "run", file, "--slots", "1", "--home", t.TempDir(), "--http", "off")
+	testutil.WaitUntil(t, "the wait", func() bool { return strings.Contains(run.Stderr(), "trials have crashed repeatedly") })
+	if err := os.WriteFile(installer+".repaired", nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	run.Wait().Want(t, 0).WantStdout(t, "20 finished")
 }
