@@ -53,6 +53,7 @@ func (c *Coordinator) withRefusedWorkers(list []sweeps.WorkerStatus) []sweeps.Wo
 			i, list = len(list), append(list, sweeps.WorkerStatus{})
 		}
 		list[i].Worker, list[i].NoTrials, list[i].Trouble = w.Worker, w.reason, "refused: its release does not work with the coordinator's"
+		list[i].Lost = time.Time{} // it has just tried to connect
 	}
 	return list
 }

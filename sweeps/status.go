@@ -98,7 +98,7 @@ type WorkerStatus struct {
 	Exclusions         []string  // one message for each active sweep that excludes the worker
 	Running            int       // how many trials run on it, without those that are queued there
 	Trouble            string    // the worker's main problem, in one short line; empty if it has none
-	Lost               time.Time // when it was lost; zero except in the list of lost workers
+	Lost               time.Time // when it was lost; zero if it is not
 	// RunningByUser splits Running by the owners of the sweeps. It is not sent to clients.
 	RunningByUser map[string]int
 }

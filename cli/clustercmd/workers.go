@@ -22,8 +22,8 @@ func (a *commands) workersCommand() *cobra.Command {
 		Short: "List the workers that are connected or have trials",
 		Long: `List the workers that are connected or have trials. REASON shows a worker's main problem, such as an exclusion
 from a sweep, and details follow the table. A worker that stops responding or is killed is listed as lost
-for a day, or until it returns or the coordinator restarts. --json omits lost workers. A worker that is refused
-for its release is listed for an hour after its last try.`,
+for a day, or until it returns or the coordinator restarts. A drained worker is listed until swath drain --undo,
+and --json omits all other lost workers. A worker that is refused for its release is listed for an hour after its last try.`,
 		Example: `  swath workers`,
 		Args:    app.ExactArgs(0, "no arguments"),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return a.listWorkers(cmd.Context()) },
@@ -60,7 +60,7 @@ func (a *commands) listWorkers(ctx context.Context) error {
 	for _, x := range slices.Concat(list, lost) {
 		reason := cmp.Or(x.Trouble, x.NoTrials)
 		if !x.Lost.IsZero() {
-			reason = "no contact since " + x.Lost.Local().Format("2006-01-02 15:04")
+			reason = strings.TrimSuffix("no contact since "+x.Lost.Local().Format("2006-01-02 15:04")+"; "+reason, "; ")
 		}
 		version := ""
 		if len(versions) > 1 { // otherwise it says nothing

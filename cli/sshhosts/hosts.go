@@ -193,7 +193,7 @@ func (a *commands) printHostStatuses(ctx context.Context, names []string) error 
 func (a *commands) hostStatus(ctx context.Context, h hostRecord, workers []sweeps.WorkerStatus, connectErr error) hostStatus {
 	s := hostStatus{hostRecord: h, State: "away"}
 	for _, w := range workers {
-		if string(w.ID) == h.Worker {
+		if string(w.ID) == h.Worker && w.Lost.IsZero() { // a lost worker is listed only if it is drained, and needs the same advice
 			s.State = apijson.FromWorker(w).State
 			s.RunningTrials = w.Running
 			s.Slots = w.Slots

@@ -17,7 +17,6 @@ import (
 	"swath/cli/home"
 	"swath/internal/retry"
 	"swath/launch"
-	"swath/results/apijson"
 	"swath/sweeps"
 )
 
@@ -149,5 +148,5 @@ func (a *commands) isWorkerLost(ctx context.Context, cl *home.Client, h hostReco
 	}
 	workers, err := cl.Workers(ctx)
 	i := slices.IndexFunc(workers, func(w sweeps.WorkerStatus) bool { return string(w.ID) == h.Worker })
-	return err == nil && (i < 0 || apijson.FromWorker(workers[i]).State == "away")
+	return err == nil && (i < 0 || !workers[i].Connected)
 }

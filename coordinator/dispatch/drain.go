@@ -71,6 +71,6 @@ func (s *State) onAdmit(e Admit) error {
 func (s *State) RestoreCordons(list []Cordon) {
 	for _, a := range list {
 		w := s.addWorker(a.Worker, a.Name)
-		w.cordonReason, w.blamed = a.Reason, a.Blamed
+		w.cordonReason, w.blamed, w.lost = a.Reason, a.Blamed, a.Lost
 	}
 }

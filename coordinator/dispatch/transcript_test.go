@@ -42,6 +42,7 @@ import (
 //	                                at=coordinator is the coordinator's own machine
 //	alive WORKER, gone WORKER, leaving WORKER  of its latest session, or of session=N
 //	cordon WORKER, admit WORKER     a user's word on it
+//	workers                         lists them, with the lost ones
 //	hold WORKER [REASON]            it takes no more trials, or without a reason does again
 //	halt [REASON]                   the coordinator hands out none, or does again
 //	started WORKER ATTEMPT
@@ -181,6 +182,8 @@ func (s *story) event(line string) string {
 		ev = Halt{strings.Join(plain, " ")}
 	case "leaving":
 		ev = WorkerLeaving{sweeps.WorkerID(arg(0)), s.sessionOf(arg(0), args)}
+	case "workers":
+		return s.listWorkers()
 	case "cordon":
 		ev = Admit{sweeps.WorkerID(arg(0)), false}
 	case "admit":
@@ -267,7 +270,7 @@ func (s *story) step(ev Event) string {
 			fmt.Fprintf(&out, "worker %s takes trials again\n", a.Worker)
 			continue
 		}
-		fmt.Fprintf(&out, "worker %s is cordoned: %s\n", a.Worker, a.Reason)
+		fmt.Fprintf(&out, "worker %s is cordoned: %s%s\n", a.Worker, a.Reason, s.describeLoss(a.Lost))
 	}
 	for _, u := range changes.Usage {
 		s.slotTime += u.Slots
@@ -288,6 +291,21 @@ func (s *story) step(ev Event) string {
 		return nothing
 	}
 	return out.String()
+}
+
+func (s *story) listWorkers() string {
+	var out strings.Builder
+	for _, w := range slices.Concat(s.state.Workers(), s.state.LostWorkers(s.now)) {
+		fmt.Fprintf(&out, "%s: connected=%t drained=%t%s\n", w.Name, w.Connected, w.NoTrials != "", s.describeLoss(w.Lost))
+	}
+	return cmp.Or(out.String(), nothing)
+}
+
+func (s *story) describeLoss(since time.Time) string {
+	if since.IsZero() {
+		return ""
+	}
+	return fmt.Sprintf("; lost at %s", since.Sub(s.begin))
 }
 
 func describeSweep(sw *sweeps.Sweep) string {

@@ -2,6 +2,7 @@ package storetest
 
 import (
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -29,7 +30,7 @@ func testCordonedWorkers(t *testing.T, s coordinator.Store) {
 	}
 	expect("at first")
 	a := dispatch.Cordon{Worker: "a", Name: "box", Reason: "drained by a user"}
-	b := dispatch.Cordon{Worker: "b", Name: "box", Reason: "5 trials in a row failed on it", Blamed: true}
+	b := dispatch.Cordon{Worker: "b", Name: "box", Reason: "5 trials in a row failed on it", Blamed: true, Lost: time.Unix(1_700_000_000, 0).UTC()}
 	set(b, a)
 	expect("both", a, b)
 	b.Reason = "drained by a user"

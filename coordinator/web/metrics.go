@@ -35,10 +35,13 @@ func (s *Server) servePrometheusMetrics(w http.ResponseWriter, r *http.Request, 
 	}
 
 	e.writeGaugeHeader("swath_workers", "Workers by state.")
+	for _, w := range h.LostWorkers {
+		h.Workers = append(h.Workers, workerSummary{Worker: w})
+	}
 	countByState(h.Workers, func(w workerSummary) string { return w.State }, func(state string, n int) { e.writeSample("swath_workers", float64(n), "state", state) })
 	var slots, busy, gpus int
 	for _, w := range h.Workers {
-		if w.State != "away" {
+		if w.State != "away" && w.State != "lost" {
 			slots += w.Slots
 			busy += w.Running
 			gpus += len(w.GPUs)
