@@ -1,16 +1,21 @@
 package spec
 
 import (
+	"cmp"
+	"errors"
+	"fmt"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/expr-lang/expr"
 	"github.com/expr-lang/expr/ast"
 	"github.com/expr-lang/expr/parser"
 	"go.yaml.in/yaml/v3"
 
+	"swath/internal/bytesize"
 	"swath/internal/lazyregexp"
 	"swath/sweeps"
 )
@@ -26,6 +31,9 @@ const metricsGroup = "metrics"
 func (d *decoder) extractMetricConstraints(s *Spec, list []*expression) (onParameters []*expression) {
 	for _, x := range list {
 		tree, err := catchPanic(func() (*parser.Tree, error) { return parser.Parse(x.source) })
+		if err != nil { // expressions have no units, but they have strings
+			tree, err = catchPanic(func() (*parser.Tree, error) { return parser.Parse(quantity().ReplaceAllString(x.source, `$1"$2"`)) })
+		}
 		if err != nil { // compileExpressions reports it
 			onParameters = append(onParameters, x)
 			continue
@@ -42,9 +50,9 @@ func (d *decoder) extractMetricConstraints(s *Spec, list []*expression) (onParam
 			onParameters = append(onParameters, x)
 			continue
 		}
-		found, ok := parseMetricComparisons(tree.Node, metrics)
-		if !ok {
-			d.errorAt(x.at, "%s is a metric constraint, so it must compare one metric with a number, as in latency_ms <= 10", x.subject)
+		found, err := parseMetricComparisons(tree.Node, metrics)
+		if err != nil {
+			d.errorAt(x.at, "%s %v", x.subject, err)
 			continue
 		}
 		s.metricConstraintSources = append(s.metricConstraintSources, x.source)
@@ -68,16 +76,18 @@ func (s *Spec) metricNamedByPath(path []string) (name string, ok bool) {
 	return name, s.NamesMetric(name) || sweeps.IsMeasurable(name)
 }
 
+var errNoComparison = errors.New("is a metric constraint, so it must compare one metric with a number, as in latency_ms <= 10")
+
 // parseMetricComparisons reads comparisons of metrics with numbers, joined by "and".
-func parseMetricComparisons(n ast.Node, metrics map[ast.Node]string) (list sweeps.MetricConstraints, ok bool) {
+func parseMetricComparisons(n ast.Node, metrics map[ast.Node]string) (sweeps.MetricConstraints, error) {
 	binary, isBinary := n.(*ast.BinaryNode)
 	if !isBinary {
-		return nil, false
+		return nil, errNoComparison
 	}
 	if binary.Operator == "and" || binary.Operator == "&&" {
-		left, ok := parseMetricComparisons(binary.Left, metrics)
-		right, rightOK := parseMetricComparisons(binary.Right, metrics)
-		return append(left, right...), ok && rightOK
+		left, leftErr := parseMetricComparisons(binary.Left, metrics)
+		right, rightErr := parseMetricComparisons(binary.Right, metrics)
+		return append(left, right...), cmp.Or(leftErr, rightErr)
 	}
 	metric := binary.Left
 	bound := binary.Right
@@ -88,19 +98,49 @@ func parseMetricComparisons(n ast.Node, metrics map[ast.Node]string) (list sweep
 	}
 	constraint := sweeps.MetricConstraint{Metric: metrics[metric], Least: strings.HasPrefix(operator, ">"), Strict: !strings.HasSuffix(operator, "=")}
 	value, err := catchPanic(func() (any, error) { return expr.Eval(bound.String(), map[string]any{}) })
+	if err != nil || constraint.Metric == "" || !slices.Contains([]string{"<", "<=", ">", ">="}, operator) {
+		return nil, errNoComparison
+	}
 	switch v := value.(type) {
 	case int:
 		constraint.Bound = float64(v)
 	case float64:
 		constraint.Bound = v
+	case string:
+		constraint.Bound, err = parseQuantity(constraint.Metric, v)
 	default:
-		return nil, false
+		return nil, errNoComparison
 	}
-	known := slices.Contains([]string{"<", "<=", ">", ">="}, operator)
-	return sweeps.MetricConstraints{constraint}, err == nil && known && constraint.Metric != "" && !math.IsNaN(constraint.Bound) && !math.IsInf(constraint.Bound, 0)
+	if math.IsNaN(constraint.Bound) || math.IsInf(constraint.Bound, 0) {
+		return nil, errNoComparison
+	}
+	return sweeps.MetricConstraints{constraint}, err
 }
 
-const measuredUnitsHint = "give a positive number without a unit: seconds for a time, and GiB for memory"
+// quantity matches a number with a unit, as in 1h30m or 8 GiB. No unit starts with e or a, which leaves out 1e3 and "10 and".
+var quantity = lazyregexp.New(`(^|[\s<>=(])([\d.]+ ?[b-df-zB-DF-Z][\w.]*)`)
+
+// parseQuantity converts a bound with a unit to the unit of a measured metric: seconds or GiB.
+func parseQuantity(metric, text string) (float64, error) {
+	hint := "write a number, in the unit that the script reports; only measured time and memory take units"
+	switch {
+	case !quantity().MatchString(text):
+		return 0, errNoComparison
+	case metric == sweeps.MeasuredDuration:
+		if d, err := time.ParseDuration(strings.ReplaceAll(text, " ", "")); err == nil {
+			return d.Seconds(), nil
+		}
+		hint = "write a duration such as 90s, 2h or 1h30m"
+	case sweeps.IsMeasurable(metric):
+		if size, err := bytesize.Parse(text); err == nil {
+			return float64(size) / (1 << 30), nil
+		}
+		hint = "write a size such as 8GiB or 512MB"
+	}
+	return 0, fmt.Errorf("cannot compare %s with %s; hint: %s", metric, text, hint)
+}
+
+const measuredUnitsHint = "give a positive bound, such as 1h for a time or 8GiB for memory"
 
 // addMetricConstraints adds limits to the spec, unless no result could keep them all.
 func (d *decoder) addMetricConstraints(s *Spec, at position, list sweeps.MetricConstraints) {
@@ -123,34 +163,42 @@ func (d *decoder) addMetricConstraints(s *Spec, at position, list sweeps.MetricC
 }
 
 // decodeMetricConstraints decodes W&B's metric constraints, such as "latency <= 100". W&B runs a sweep whatever they are, so mistakes
-// are only warnings.
+// are only warnings, except a wrong unit of a measured metric.
 func (d *decoder) decodeMetricConstraints(s *Spec, n *yaml.Node) {
 	for _, item := range itemsOf(n) {
 		mistakes := len(d.errs)
 		text, _ := d.decodeString(item, "an item of metric_constraints")
-		at := strings.LastIndexAny(text, "<>") // a quoted name may have these signs
-		if at > 0 {
-			metric := constrainedMetric(text[:at])
-			rest := text[at+1:]
-			rest, isInclusive := strings.CutPrefix(rest, "=")
-			bound, err := strconv.ParseFloat(strings.TrimSpace(rest), 64)
-			if name, hasPrefix := strings.CutPrefix(metric, metricsGroup+"."); hasPrefix && sweeps.IsMeasurable(name) {
-				d.warnf(item, "under metric_constraints, %s is a name that the script must report; hint: for swath's measurement, write %s", metric, name)
-			}
-			if err != nil && sweeps.IsMeasurable(metric) {
-				d.errorf(item, "%q does not compare %s with a number; hint: %s", shorten(text), metric, measuredUnitsHint)
-			}
-			if err == nil && metric != "" && !math.IsNaN(bound) && !math.IsInf(bound, 0) {
-				d.addMetricConstraints(s, positionOf(item), sweeps.MetricConstraints{{Metric: metric, Least: text[at] == '>', Strict: !isInclusive, Bound: bound}})
-				d.downgradeToWarnings(mistakes, "the constraint has no effect: ")
-				continue
-			}
+		l, bound := splitConstraint(text)
+		if name, hasPrefix := strings.CutPrefix(l.Metric, metricsGroup+"."); hasPrefix && sweeps.IsMeasurable(name) {
+			d.warnf(item, "under metric_constraints, %s is a name that the script must report; hint: for swath's measurement, write %s", l.Metric, name)
 		}
-		if len(d.errs) == mistakes {
+		var err error
+		if l.Bound, err = strconv.ParseFloat(bound, 64); err != nil {
+			l.Bound, err = parseQuantity(l.Metric, bound)
+		}
+		switch {
+		case len(d.errs) > mistakes: // it is no string
+		case l.Metric == "", errors.Is(err, errNoComparison), math.IsNaN(l.Bound), math.IsInf(l.Bound, 0):
 			d.errorf(item, "%q does not compare a metric with a number, as in latency <= 100", shorten(text))
+		case err == nil:
+			d.addMetricConstraints(s, positionOf(item), sweeps.MetricConstraints{l})
+		case sweeps.IsMeasurable(l.Metric): // W&B has no such metric, so its files are not refused
+			d.submitErrorf(item, "constraint %q %v", shorten(text), err)
+		default:
+			d.errorf(item, "%q %v", shorten(text), err)
 		}
 		d.downgradeToWarnings(mistakes, "the constraint has no effect: ")
 	}
+}
+
+// splitConstraint splits an item of metric_constraints into the comparison and the text of its bound. The metric is empty if it has none.
+func splitConstraint(text string) (l sweeps.MetricConstraint, bound string) {
+	at := strings.LastIndexAny(text, "<>") // a quoted name may have these signs
+	if at < 0 {
+		return l, ""
+	}
+	bound, isInclusive := strings.CutPrefix(text[at+1:], "=")
+	return sweeps.MetricConstraint{Metric: constrainedMetric(text[:at]), Least: text[at] == '>', Strict: !isInclusive}, strings.TrimSpace(bound)
 }
 
 // constrainedMetric returns the metric on the left side of a constraint. That is its literal name, or metrics["NAME"] as in other

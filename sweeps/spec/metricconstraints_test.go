@@ -49,9 +49,49 @@ func TestMetricConstraints(t *testing.T) {
 	}
 }
 
+func TestConstraintsOnTimeAndMemoryTakeUnits(t *testing.T) {
+	for text, want := range map[string]sweeps.MetricConstraint{
+		"duration_s <= 1h":                {Metric: "duration_s", Bound: 3600},
+		"duration_s<1h30m":                {Metric: "duration_s", Strict: true, Bound: 5400},
+		"duration_s >= 500 ms":            {Metric: "duration_s", Least: true, Bound: 0.5},
+		"duration_s <= 1e3":               {Metric: "duration_s", Bound: 1000},
+		"system.memory.max <= 8GiB":       {Metric: "system.memory.max", Bound: 8},
+		"system.memory.max <= 8":          {Metric: "system.memory.max", Bound: 8},
+		"system.memory.max < 4GB":         {Metric: "system.memory.max", Strict: true, Bound: 4e9 / (1 << 30)},
+		"system.gpu_memory.max <= 512 Mi": {Metric: "system.gpu_memory.max", Bound: 0.5},
+	} {
+		for _, key := range []string{"constraints", "metric_constraints"} {
+			s := mustRead(t, limited+key+": ["+text+"]").spec
+			if len(s.MetricConstraints) != 1 || s.MetricConstraints[0] != want || len(s.Warnings)+len(s.SubmitErrors) > 0 {
+				t.Errorf("%s: %s gives %v, with %v and %v", key, text, s.MetricConstraints, s.Warnings, s.SubmitErrors)
+			}
+		}
+	}
+	s := mustRead(t, limited+"constraints: ['metrics.a > 1e-3 and 2m >= duration_s and (system.memory.max < 1.5GiB)']").spec
+	if got, want := s.MetricConstraints.String(), "a > 0.001, duration_s <= 120, system.memory.max < 1.5"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestConstraintWithAWrongUnitIsRefused(t *testing.T) {
+	for text, want := range map[string]string{
+		"duration_s <= 8GiB":          "hint: write a duration",
+		"duration_s <= 2 hours":       "hint: write a duration",
+		"system.gpu_memory.max <= 1h": "hint: write a size",
+		"metrics.latency <= 10ms":     "only measured time and memory take units",
+		"duration_s == 1h":            "must compare one metric with a number",
+	} {
+		if _, err := Parse([]byte(limited+"constraints: ["+text+"]"), "a.yaml"); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s gives %v, want %q", text, err, want)
+		}
+	}
+}
+
 func TestMistakesInConstraintsOnMeasuredMetrics(t *testing.T) {
 	for more, want := range map[string]string{
-		"metric_constraints: [duration_s <= 1h]":        "hint: give a positive number without a unit",
+		"metric_constraints: [duration_s <= 8GiB]":      "cannot compare duration_s with 8GiB; hint: write a duration",
+		"metric_constraints: [system.memory.max < 1h]":  "cannot compare system.memory.max with 1h; hint: write a size",
+		"metric_constraints: [latency < 10ms]":          "only measured time and memory take units",
 		"metric_constraints: [metrics.duration_s <= 1]": "hint: for swath's measurement, write duration_s",
 		"constraints: [duration_s <= 0]":                "no result can satisfy duration_s <= 0",
 	} {
