@@ -11,7 +11,7 @@ import (
 
 // ReportReplacedTrials says how many failed trials a rerun of all failed trials skips, and returns their number; see [spec.ReplacedFailures].
 func (a *Runner) ReportReplacedTrials(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) (int64, error) {
-	file, err := spec.Parse(st.Source, st.File)
+	file, err := spec.ParseSweep(st.Sweep)
 	if err != nil || st.Counts.Failed == 0 || !file.ReplacesTransientFailures() {
 		return 0, err
 	}
@@ -28,7 +28,7 @@ func (a *Runner) ReportReplacedTrials(ctx context.Context, cl *home.Client, st *
 
 // ReportTimeLimitRestart says that a sweep gets its whole time limit again. before is its status before it was resumed or rerun.
 func (a *Runner) ReportTimeLimitRestart(before *sweeps.SweepStatus) {
-	if file, err := spec.Parse(before.Source, before.File); err == nil && file.FirstTimeLimit() > 0 && before.State.Terminal() && before.RunTime > 0 {
+	if file, err := spec.ParseSweep(before.Sweep); err == nil && file.FirstTimeLimit() > 0 && before.State.Terminal() && before.RunTime > 0 {
 		a.Note("note: the time limit of %s restarts, so it may run for another %s, in addition to the %s so far",
 			before.Name, console.Duration(file.FirstTimeLimit()), console.Duration(before.RunTime))
 	}

@@ -34,7 +34,7 @@ func (a *Runner) FindSweeps(ctx context.Context, cl *home.Client, names []string
 	}
 	set := &SweepSet{Sweeps: list}
 	for _, st := range list {
-		file, err := spec.Parse(st.Source, st.File)
+		file, err := spec.ParseSweep(st.Sweep)
 		if err != nil {
 			return nil, err
 		}
@@ -167,7 +167,7 @@ func (a *Runner) Query(ctx context.Context, cl *home.Client, sweep string, q res
 
 // QueryWithStatus is [Runner.Query] for a caller that has the sweep's status, for which the coordinator would run all its checks again.
 func (a *Runner) QueryWithStatus(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, q results.Question, x, metric string) (*results.Answer, error) {
-	file, err := spec.Parse(st.Source, st.File)
+	file, err := spec.ParseSweep(st.Sweep)
 	if err != nil {
 		return nil, err
 	}

@@ -94,7 +94,7 @@ func (a *commands) printBest(ctx context.Context, sweep string, opt bestOptions)
 	if err != nil {
 		return err
 	}
-	file, err := spec.Parse(st.Source, st.File)
+	file, err := spec.ParseSweep(st.Sweep)
 	if err != nil {
 		return err
 	}

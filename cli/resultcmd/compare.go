@@ -135,7 +135,7 @@ func (a *commands) compareTrials(ctx context.Context, cl *home.Client, names []s
 			if err != nil {
 				return c, err
 			}
-			file, err := spec.Parse(st.Source, st.File)
+			file, err := spec.ParseSweep(st.Sweep)
 			if err != nil {
 				return c, err
 			}

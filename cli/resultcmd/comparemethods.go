@@ -50,14 +50,14 @@ func (a *commands) summarize(ctx context.Context, cl *home.Client, sweep string,
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	file, err := spec.Parse(st.Source, st.File)
+	file, err := spec.ParseSweep(st.Sweep)
 	if err != nil {
 		return nil, nil, nil, err
 	}
 	if len(opt.by) == 0 {
 		return st, file, analysis.ConcludeSweep(st.Name, file, found.Rows), nil
 	}
-	separated, err := spec.ParseWithSeparate(st.Source, st.File, opt.by)
+	separated, err := spec.ParseWithSeparate(st.Sweep, opt.by)
 	if err != nil {
 		return nil, nil, nil, err
 	}

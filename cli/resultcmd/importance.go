@@ -70,7 +70,7 @@ func (a *commands) printImportance(ctx context.Context, sweep string, opt import
 	if err != nil {
 		return err
 	}
-	file, err := spec.Parse(st.Source, st.File)
+	file, err := spec.ParseSweep(st.Sweep)
 	if err != nil {
 		return err
 	}

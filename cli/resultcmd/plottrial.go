@@ -32,7 +32,7 @@ func selectTrial(ctx context.Context, cl *home.Client, trial string, opt *plotOp
 	opt.trial = fmt.Sprintf("Trial %d", t.Index)
 	opt.where = fmt.Sprintf("index == %d", t.Index)
 
-	file, err := spec.Parse(st.Source, st.File)
+	file, err := spec.ParseSweep(st.Sweep)
 	if err != nil {
 		return "", err
 	}

@@ -53,7 +53,7 @@ func (a *commands) replayEarlyStopping(ctx context.Context, sweep string, opt re
 		return err
 	}
 	defer cl.Close()
-	file, err := spec.Parse(st.Source, st.File)
+	file, err := spec.ParseSweep(st.Sweep)
 	if err != nil {
 		return err
 	}

@@ -128,7 +128,7 @@ func (a *commands) collectReportData(ctx context.Context, cl *home.Client, name,
 		return s, err
 	}
 	a.query.PrintHints(found.Hints)
-	file, err := spec.Parse(st.Source, st.File)
+	file, err := spec.ParseSweep(st.Sweep)
 	if err != nil {
 		return s, err
 	}

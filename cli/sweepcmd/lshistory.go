@@ -27,7 +27,7 @@ func linkToPreviousSweeps(ctx context.Context, cl *home.Client, all []*sweeps.Sw
 		s := &listedSweep{previous: latest[project]}
 		s.file = sync.OnceValues(func() (*sweeps.SweepStatus, *spec.Spec) {
 			if full, err := cl.Sweep(ctx, string(st.ID)); err == nil {
-				if file, err := spec.Parse(full.Source, full.File); err == nil {
+				if file, err := spec.ParseSweep(full.Sweep); err == nil {
 					return full, file
 				}
 			}

@@ -104,7 +104,7 @@ func (a *commands) runStatus(ctx context.Context, sweep string) error {
 	if err != nil {
 		return err
 	}
-	file, parseErr := spec.Parse(st.Source, st.File) // another version of swath may have written it
+	file, parseErr := spec.ParseSweep(st.Sweep) // another version of swath may have written it
 	warnings := st.AllWarnings.AtLeastLevel(sweeps.LevelWarning)
 	if parseErr == nil {
 		missing := progress.MissingMetricWarnings(ctx, cl, st, file)
@@ -341,7 +341,7 @@ func (a *commands) printStatus(
 func (a *commands) printRunningTrials(st *sweeps.SweepStatus, sparks map[int64]string) error {
 	metrics := []string{""}
 	var names []string
-	if file, err := spec.Parse(st.Source, st.File); err == nil { // else another version wrote it
+	if file, err := spec.ParseSweep(st.Sweep); err == nil { // else another version wrote it
 		metrics = []string{file.Objective.Name}
 		names = results.SweptParams(file)
 		for i, goal := range file.ParetoObjectives() {
@@ -402,7 +402,7 @@ func (a *commands) printRunningTrials(st *sweeps.SweepStatus, sparks map[int64]s
 // sparklines draws the objective of running trials for a terminal, one line each. Errors are ignored, because the curves
 // are optional.
 func (a *commands) sparklines(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) map[int64]string {
-	file, err := spec.Parse(st.Source, st.File)
+	file, err := spec.ParseSweep(st.Sweep)
 	if _, is := console.TerminalWidth(a.Stdout); !is || err != nil || file.Objective.Name == "" || st.Begun == 0 {
 		return nil
 	}

@@ -63,7 +63,7 @@ func editedKeys(sw *sweeps.Sweep, path string) (keys []string) {
 	if source == nil {
 		return nil
 	}
-	if before, err := spec.Parse(sw.Source, sw.File); err == nil && r.Spec != nil {
+	if before, err := spec.ParseSweep(sw); err == nil && r.Spec != nil {
 		r.WorkDir = sw.WorkDir
 		source = r.AsVersionOf(before).Source
 	}

@@ -56,7 +56,7 @@ func (a *Loader) readFinalModel(ctx context.Context, file, trial string, opt Opt
 	if !search.State.Terminal() {
 		a.Warn("sweep %s has not ended, so the winner may change", search.Name)
 	}
-	if s, err := spec.Parse(search.Source, search.File); err == nil && s.ChangesParametersDuringTraining() {
+	if s, err := spec.ParseSweep(search.Sweep); err == nil && s.ChangesParametersDuringTraining() {
 		a.Warn("population-based training changed the parameters along the way, but this run has only their last values")
 	}
 	a.ReportFileChanges(ctx, cl, search, "; the final model uses the current files")

@@ -60,7 +60,7 @@ func (s *sweepService) loadQuerySources(ctx context.Context, r *pb.QueryTrialsRe
 		if err != nil {
 			return nil, nil, err
 		}
-		file, err := spec.Parse(sw.Source, sw.File)
+		file, err := spec.ParseSweep(sw)
 		if err != nil {
 			return nil, nil, err
 		}

@@ -54,6 +54,7 @@ func (s *stateStore) migrateSweep(tx *bbolt.Tx, number []byte, sw *sweeps.Sweep)
 	}
 	sw.Warnings = slices.Concat(warningsOfHint(former.Hint), sw.Warnings)
 	sw.ExactComparisons = !slices.Contains(former.Features, "rounded-constraints")
+	sw.ExactSteps = true
 	sw.HadSoftLimit = slices.Contains(former.Features, "time_limit.soft")
 	sw.Code.Config = sweeps.ParseConfigRule(string(sw.Code.Config))
 	sw.Source = withByteOrderMark(sw.Source)
@@ -78,8 +79,9 @@ func (s *stateStore) migrateSweep(tx *bbolt.Tx, number []byte, sw *sweeps.Sweep)
 		}
 	}
 	sw = spec.DisableIgnoredKeys(sw, former.Features, first)
+	sw.Source = spec.DisableConstraintsWithUnits(sw.Source)
 
-	if file, err := spec.Parse(sw.Source, sw.File); err == nil {
+	if file, err := spec.ParseSweep(sw); err == nil {
 		sw.Unguarded = file.RemoveDefaultGuard()
 		sw.ResumesPromotions = file.Budget != nil && !file.Budget.Resume && !file.Budget.ResumeStated
 		hasReadOutput := sw.DispatchedTrials > 0 && file.RunsScript() && len(file.OutputRules()) > 0

@@ -106,6 +106,18 @@ func TestMigrationTurnsFeaturesIntoData(t *testing.T) {
 	}
 }
 
+func TestMigrationKeepsListsAndIgnoredUnits(t *testing.T) {
+	source := strings.Replace(scriptGrid, "values: [1, 2, 3]", "min: 1, max: 10, step: 3.1623, distribution: log_uniform_values", 1) +
+		"metric_constraints:\n- duration_s <= 1h\n- size < 5\n- &a 'system.memory.max < 1h'\n"
+	file, plan, err := spec.ReadSweep(migrateRecord(t, source, `"features": ["metric_constraints"]`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if plan.Size() != 2 || file.MetricConstraints.String() != "size < 5" || len(file.SubmitErrors) > 0 {
+		t.Errorf("the sweep has %d trials, the constraints %v and the errors %v", plan.Size(), file.MetricConstraints, file.SubmitErrors)
+	}
+}
+
 func TestMigrationKeepsAnIgnoredKeyDisabled(t *testing.T) {
 	sw := migrateRecord(t, scriptGrid+"baseline: {x: 9}\n", `"features": ["final-values"]`)
 	if _, plan, err := spec.ReadSweep(sw); err != nil || plan.Size() != 3 {

@@ -99,7 +99,7 @@ func hintWithoutObjective(sw *sweeps.Sweep, t *sweeps.Trial, objective string) s
 	if i < 0 || t.Outcome.Hint.Kind != sweeps.WarnPattern {
 		return t.Outcome.Hint
 	}
-	if earlier, err := spec.Parse(sw.Versions[i].Source, sw.Versions[i].File); err != nil || earlier.WorkerObjective() == objective {
+	if earlier, err := spec.ParseVersion(sw, sw.Versions[i]); err != nil || earlier.WorkerObjective() == objective {
 		return t.Outcome.Hint
 	}
 	return sweeps.Hintf(sweeps.WarnPattern, "its recorded output has no value of the objective %s; "+

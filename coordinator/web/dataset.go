@@ -120,7 +120,7 @@ func (d *datasetCache) get(c *coordinator.Coordinator, name string) (*dataset, e
 	if old := entry.data; old != nil && old.coordinator == c && reflect.DeepEqual(old.annotations, annotations) && old.isRecentEnough(sw) {
 		return old, nil
 	}
-	file, err := spec.Parse(sw.Source, sw.File)
+	file, err := spec.ParseSweep(sw)
 	if err != nil {
 		return nil, err
 	}

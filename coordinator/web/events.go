@@ -276,7 +276,7 @@ const maxEndedPerEvent = 300
 func (s *Server) publishSweepProgress(ctx context.Context, c *coordinator.Coordinator, sw *sweeps.Sweep, publish func([]byte)) {
 	var objectives results.Objectives
 	objective := ""
-	if file, err := spec.Parse(sw.Source, sw.File); err == nil {
+	if file, err := spec.ParseSweep(sw); err == nil {
 		objectives = results.ObjectivesOf(file)
 		objective = file.Objective.Name
 	}

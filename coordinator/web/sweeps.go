@@ -75,7 +75,7 @@ func summaryOf(st *sweeps.SweepStatus) sweepSummary {
 	if ran := st.RunTime + st.EarlierRunTime; ran > 0 || !st.State.Terminal() { // an imported sweep has no run time
 		s.IdleSeconds = max(0, cmp.Or(st.Ended, time.Now()).Sub(st.Created)-ran).Seconds()
 	}
-	if file, err := spec.Parse(st.Source, st.File); err == nil {
+	if file, err := spec.ParseSweep(st.Sweep); err == nil {
 		s.Metric = file.Objective.Name
 		s.Goal = string(file.Objective.Goal)
 		s.Labels = labelsOf(file)
@@ -272,7 +272,7 @@ func (s *Server) serveSweepDetails(w http.ResponseWriter, r *http.Request, c *co
 		Notes: append([]string{}, st.AllWarnings.Notes()...), Warnings: apijson.FromWarnings(st.AllWarnings),
 		Parameters: []parameter{}, Goals: map[string]sweeps.Goal{}, IsAmbiguous: len(st.MayBe) > 0, WaitReasons: []string{}, Alive: c.IsRunning(),
 	}
-	if file, err := spec.Parse(st.Source, st.File); err == nil {
+	if file, err := spec.ParseSweep(st.Sweep); err == nil {
 		tried, err := c.TriedParameters(st.Sweep, file)
 		if err != nil {
 			return err
@@ -303,7 +303,7 @@ func (s *Server) serveSweepDifferences(w http.ResponseWriter, r *http.Request, c
 		if x.Sweep, err = c.SweepRecord(sweeps.SweepID(name)); err != nil {
 			return err
 		}
-		if x.Spec, err = spec.Parse(x.Sweep.Source, x.Sweep.File); err != nil {
+		if x.Spec, err = spec.ParseSweep(x.Sweep); err != nil {
 			return err
 		}
 		if x.Text, err = c.SourceText(name); err != nil {

@@ -35,7 +35,7 @@ func Demands(
 		if err != nil {
 			return nil, nil, err
 		}
-		s, _, err := spec.Read(full.Source, full.File)
+		s, _, err := spec.ReadSweep(full.Sweep)
 		if err != nil {
 			continue // no trial of the sweep starts, and status says why
 		}

@@ -129,6 +129,24 @@ func disableKey(source []byte, key string) []byte {
 	return source
 }
 
+// DisableConstraintsWithUnits returns a file in which the items of metric_constraints that have a unit stay without effect. Otherwise, they
+// would change the winner of a sweep whose coordinator ignored them.
+func DisableConstraintsWithUnits(source []byte) []byte {
+	const key = "metric_constraints"
+	constraints := flowStyleCopy(topLevelValues(source)[key])
+	changed := false
+	for _, item := range itemsOf(constraints) {
+		if l, bound := splitConstraint(item.Value); sweeps.IsMeasurable(l.Metric) && quantity().MatchString(bound) {
+			item.Value = "x-ignored-" + item.Value
+			changed = true
+		}
+	}
+	if !changed {
+		return source
+	}
+	return withTopLevelKey(source, key, marshalNode(constraints))
+}
+
 // hasEffect reports whether a value is other than null, false or an empty list.
 func hasEffect(n *yaml.Node) bool {
 	n = resolveAlias(n)

@@ -173,11 +173,19 @@ func (d *decoder) decodeInclude(s *Spec, n, root *yaml.Node) {
 	if s.RunCap > 0 && s.Method != Grid && int64(len(points)) > s.RunCap/int64(max(s.Repeat, 1)) {
 		d.warnf(n, "include has %d configurations, but run_cap ends the sweep before all of them have run", len(points))
 	}
+	listed := 0
+	for _, p := range s.Space.params {
+		listed += len(p.values)
+	}
+	if !d.isStored && listed*len(points) > maxNodes {
+		d.errorf(n, "the file has more than %d values, because each of the %d items of include repeats the %d values of parameters; hint: list fewer of either",
+			maxNodes, len(points), listed)
+	}
 	if len(d.errs) > 0 {
 		return
 	}
 	for k, point := range points {
-		inner := &decoder{file: d.file, lines: d.lines, fixedValues: map[string]*yaml.Node{}}
+		inner := &decoder{file: d.file, lines: d.lines, fixedValues: map[string]*yaml.Node{}, isStored: d.isStored, exactSteps: d.exactSteps, steppedValues: d.steppedValues}
 		for _, given := range point {
 			if s.Budget != nil && given.param == s.Budget.param {
 				d.errorf(given.node, "include: method %s chooses %s itself, because it is the budget; hint: remove it from this item", s.Method, s.Budget.Parameter)
@@ -192,6 +200,7 @@ func (d *decoder) decodeInclude(s *Spec, n, root *yaml.Node) {
 		}
 		// The item's spec is the whole file, decoded again with the item's parameters as constants.
 		itemSpec := inner.decodeSpec(s.source, root)
+		d.steppedValues = inner.steppedValues
 		for _, e := range inner.errs {
 			d.errorf(at[k], "include: %s", e.Message)
 		}

@@ -9,10 +9,10 @@ import (
 	"swath/sweeps"
 )
 
-// ParseWithSeparate is like [Parse], but gives the named parameters role: separate. The result is only for ranking trials that exist.
+// ParseWithSeparate is like [ParseSweep], but gives the named parameters role: separate. The result is only for ranking trials that exist.
 // So the roles are set after the checks, which refuse those that the method or the baseline could not have run.
-func ParseWithSeparate(source []byte, file string, names []string) (*Spec, error) {
-	s, err := Parse(source, file)
+func ParseWithSeparate(sw *sweeps.Sweep, names []string) (*Spec, error) {
+	s, err := ParseSweep(sw)
 	if err != nil {
 		return nil, err
 	}

@@ -19,7 +19,9 @@ parameters:
   lr: {min: 0.001, max: 0.1}
   depth: {min: 1, max: 4, when: heads == 4}
 `
-	parse := func(names ...string) (*Spec, error) { return ParseWithSeparate([]byte(source), "s.yaml", names) }
+	parse := func(names ...string) (*Spec, error) {
+		return ParseWithSeparate(&sweeps.Sweep{Source: []byte(source), File: "s.yaml"}, names)
+	}
 	for _, name := range []string{"patch", "heads", "tokens", "depth"} {
 		if s, err := parse(name); err != nil || s.RoleOf(name).Role != Separate {
 			t.Errorf("%s is not separate: %v", name, err)

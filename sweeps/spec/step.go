@@ -13,8 +13,14 @@ import (
 	"swath/sweeps/pyformat"
 )
 
-// maxSteps limits the values of a range with a step, because they are kept as a list.
-const maxSteps = 10_000
+// The values of a range with a step are kept as a list, so they are limited for each range, and for the whole file.
+const (
+	maxSteps       = 10_000
+	maxStepsInFile = 100_000
+)
+
+// maxTolerance is the share of max by which a multiplying step may miss it. No decimal number is an exact root, such as that of 10.
+const maxTolerance = 0.01
 
 // decodeSteppedRange decodes a range with a step as the list of its values. It computes with exact decimal fractions, so that
 // three steps of 0.1 are 0.3. Under log_uniform_values, the step is a factor.
@@ -57,6 +63,9 @@ func (d *decoder) decodeSteppedRange(p *param, dist Distribution, minimum, maxim
 			d.errorf(step.value, "%s: the range %s to %s with step %s has more than %d values; hint: increase or remove the step", name, lo.text, hi.text, stepSize.text, maxSteps)
 			return
 		}
+		if !d.countStep(step.value) {
+			return
+		}
 		if isInteger && v.Num().IsInt64() {
 			p.values = append(p.values, v.Num().Int64())
 			continue
@@ -69,6 +78,9 @@ func (d *decoder) decodeSteppedRange(p *param, dist Distribution, minimum, maxim
 		}
 		p.values = append(p.values, c)
 	}
+	if p.hasLogStep && !isInteger && !d.exactSteps { // integers have no rounding error, and 513 must not replace 512
+		p.values = endAtMax(p.values, stepSize.f, hi.f)
+	}
 	p.dist, p.distinct, p.kind = Categorical, p.values, commonKind(p.values)
 	if p.hasLogStep && len(p.values) == 1 {
 		d.warnf(step.value, "parameter %q has only the value %s, because its step multiplies under log_uniform_values; hint: lower the step, or remove distribution", name, lo.text)
@@ -76,6 +88,34 @@ func (d *decoder) decodeSteppedRange(p *param, dist Distribution, minimum, maxim
 	if !p.hasLogStep { // "step 2" would read as a difference, so these values are listed
 		p.boundsInFile = lo.displayText() + " to " + hi.displayText() + ", step " + stepSize.displayText()
 	}
+}
+
+// countStep counts a value of a range, and reports whether the file may have it. Only the first value beyond the limit is an error.
+func (d *decoder) countStep(at *yaml.Node) bool {
+	d.steppedValues++
+	if d.isStored || d.steppedValues <= maxStepsInFile {
+		return true
+	}
+	if d.steppedValues == maxStepsInFile+1 {
+		d.errorf(at, "the ranges with a step have more than %d values in total; hint: increase or remove some steps", maxStepsInFile)
+	}
+	return false
+}
+
+// endAtMax puts max in place of the multiple that is nearest to it, if that is within maxTolerance. This is the last value, or the one that
+// would follow it. The first value is min, and stays.
+func endAtMax(values []any, factor, maximum float64) []any {
+	last := len(values) - 1
+	share := asNumber(values[last]) / maximum
+	below, above := 1-share, share*factor-1
+	switch {
+	case min(below, above) > maxTolerance:
+	case above < below:
+		values = append(values, maximum)
+	case last > 0:
+		values[last] = maximum
+	}
+	return values
 }
 
 // roundedProduct returns a product with no more decimals than a float64 holds. Exact powers of a factor such as 1.001 would grow to

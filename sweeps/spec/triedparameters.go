@@ -22,7 +22,7 @@ type fileVersion struct {
 func fileVersions(sw *sweeps.Sweep, latest *Spec) (list []fileVersion) {
 	from := int64(0)
 	for _, v := range sw.Versions {
-		if file, err := Parse(v.Source, v.File); err == nil && v.Next > from {
+		if file, err := ParseVersion(sw, v); err == nil && v.Next > from {
 			list = append(list, fileVersion{file, from, v.Next})
 		}
 		from = v.Next

@@ -57,6 +57,9 @@ type decoder struct {
 	// foreignGoal is the goal that another tool's key specifies, as in mode: max. Only hints use it.
 	foreignGoal   sweeps.Goal
 	isDefineByRun bool // the file has define_by_run, so it may have no parameters
+	isStored      bool // a sweep already has the file, so the limits on the total of its values do not apply
+	exactSteps    bool // see [sweeps.Sweep.ExactSteps]
+	steppedValues int  // how many values all ranges with a step have produced
 }
 
 func (d *decoder) errorf(n *yaml.Node, format string, args ...any) {
