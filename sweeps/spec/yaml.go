@@ -141,7 +141,6 @@ func (d *decoder) parseDocument(source []byte) *yaml.Node {
 		d.errorf(root, "the file has more than %d values after its aliases are expanded; hint: list fewer values, or use min and max", maxNodes)
 		return nil
 	}
-	d.checkTypography(root)
 	return resolveAlias(root)
 }
 
