@@ -7,7 +7,6 @@ import (
 	"swath/coordinator/files"
 	"swath/results/analysis"
 	"swath/sweeps"
-	"swath/sweeps/search"
 )
 
 // A script that loads its weights, but counts its epochs from the beginning, trains longer after an interruption, and tends to win for
@@ -47,7 +46,7 @@ func (c *Coordinator) markIfOvertrained(ref sweeps.AttemptRef, out *sweeps.Outco
 	// The worker cannot know the full length unless a parameter has it. Another trial shows it, unless the script stops itself.
 	count := func(t *sweeps.Trial) int64 { return t.Metrics[objectives[0].Name].Count }
 	plain := slices.IndexFunc(winners, func(w *sweeps.Trial) bool {
-		return w.Outcome.OK() && maps.Equal(search.LengthParameters(w.Params), search.LengthParameters(t.Params))
+		return w.Outcome.OK() && maps.Equal(file.PlannedLength(w.Params), file.PlannedLength(t.Params))
 	})
 	mayHaveTrainedOnlyTheRest := plain >= 0 && out.OK() && count(t) < count(winners[plain])
 	out.Overtrained = out.Resumption.Loaded && out.OK() && plain >= 0 && !mayHaveTrainedOnlyTheRest

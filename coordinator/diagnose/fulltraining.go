@@ -1,12 +1,10 @@
 package diagnose
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
 	"swath/sweeps"
-	"swath/sweeps/search"
 	"swath/sweeps/spec"
 )
 
@@ -27,10 +25,10 @@ func (c *Checks) IsFullyTrained(file *spec.Spec, key sweeps.TrialKey, metrics ma
 			required = append(required, name)
 		}
 	}
-	length := plannedLength(file, rows[0])
+	length := file.PlannedLength(rows[0].Params)
 	hasPeer, isBehind := false, false
 	err = c.Store.Trials(key.Sweep, 0, func(t *sweeps.Trial) bool {
-		if t.State == sweeps.TrialFinished && t.Outcome.OK() && maps.Equal(plannedLength(file, t), length) {
+		if t.State == sweeps.TrialFinished && t.Outcome.OK() && maps.Equal(file.PlannedLength(t.Params), length) {
 			hasPeer = hasPeer || t.Metrics[file.Objective.Name].Count > 0
 			isBehind = slices.ContainsFunc(required, func(name string) bool { return hasFewerValues(metrics[name], t.Metrics[name]) })
 		}
@@ -42,18 +40,4 @@ func (c *Checks) IsFullyTrained(file *spec.Spec, key sweeps.TrialKey, metrics ma
 // hasFewerValues compares two series. If only the last value of a metric is kept, its step tells how far the training came.
 func hasFewerValues(own, peer sweeps.Summary) bool {
 	return own.Count < peer.Count || (peer.Count == 1 && own.LastStep < peer.LastStep)
-}
-
-// plannedLength returns the parameters that say how long a trial trains.
-func plannedLength(file *spec.Spec, t *sweeps.Trial) map[string]string {
-	names := append(slices.Collect(maps.Keys(search.LengthParameters(t.Params))), file.Continue)
-	if file.Budget != nil {
-		names = append(names, file.Budget.Parameter)
-	}
-	length := map[string]string{}
-	for _, name := range names {
-		value, _ := t.Params.Get(name)
-		length[name] = fmt.Sprint(value)
-	}
-	return length
 }

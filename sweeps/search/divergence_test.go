@@ -2,6 +2,7 @@ package search
 
 import (
 	"math"
+	"strconv"
 	"testing"
 
 	"swath/sweeps"
@@ -53,6 +54,39 @@ func TestEveryRuleStopsADivergedTrial(t *testing.T) {
 			if got != c.want {
 				t.Errorf("%+v, %s: stopped with %q, want %q", rule, name, got, c.want)
 			}
+		}
+	}
+}
+
+func TestDivergenceIsJudgedByThePlannedLength(t *testing.T) {
+	nan := math.NaN()
+	withEpochs := func(n int) TrialInfo {
+		return TrialInfo{Configuration: strconv.Itoa(n), PlannedLength: sweeps.PlannedLength{"epochs": float64(n)}}
+	}
+	for name, c := range map[string]struct {
+		complete []int // the epochs of trials without NaN, of which the last is the best
+		curve    []sweeps.Point
+		want     string
+	}{
+		"a warm-up beside a shorter trial":      {[]int{5}, withGap(1, 4, nan), ""},
+		"rare validations beside a shorter one": {[]int{5}, withGap(2, 5, nan), ""},
+		"beside a trial of its length":          {[]int{5, 20, 100}, withGap(1, 20, nan), "its last 10 of 10 values are NaN or infinite"},
+		"beside the next longer trial":          {[]int{5, 24, 100}, withGap(1, 20, nan), "its last 12 of 12 values are NaN or infinite"},
+	} {
+		p := NewPruner(Threshold{Limit: 1000, MinIter: 3})
+		for i, epochs := range c.complete {
+			train(p, int64(i+1), withEpochs(epochs), sampled(epochs, func(share float64) float64 { return 9 - float64(i) - share }))
+		}
+		p.Begin(0, withEpochs(20))
+		got := ""
+		for _, point := range c.curve {
+			if v := p.Report(0, point); v.Stop {
+				got = v.Reason(sweeps.Minimize)
+				break
+			}
+		}
+		if got != c.want {
+			t.Errorf("%s: stopped with %q, want %q", name, got, c.want)
 		}
 	}
 }
