@@ -1,6 +1,9 @@
 package sweeps
 
 import (
+	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 )
@@ -38,12 +41,32 @@ func ActivityInterval() time.Duration { return HangMinute / 2 }
 
 // FinishedTrials summarizes the finished trials of a sweep.
 type FinishedTrials struct {
-	longest      time.Duration
-	fewestValues map[string]int64 // by metric, of the trials that were not stopped early; nil without such a trial
+	longest  time.Duration             // of all lengths, because any of them may have had a long quiet phase
+	complete map[string]completeTrials // by their printed length
+}
+
+// completeTrials are the finished trials of one planned length that were not stopped early.
+type completeTrials struct {
+	length       PlannedLength
+	fewestValues valueCounts
+}
+
+// valueCounts has a number of values by metric.
+type valueCounts map[string]int64
+
+// lowerTo returns the lower count of each metric, and may change the receiver. A nil receiver stands for no trial.
+func (c valueCounts) lowerTo(other valueCounts) valueCounts {
+	if c == nil {
+		return maps.Clone(other)
+	}
+	for name, count := range c {
+		c[name] = min(count, other[name])
+	}
+	return c
 }
 
 // Add counts a trial if it has finished.
-func (f *FinishedTrials) Add(t *Trial) {
+func (f *FinishedTrials) Add(t *Trial, length PlannedLength) {
 	if t.State != TrialFinished {
 		return
 	}
@@ -51,15 +74,42 @@ func (f *FinishedTrials) Add(t *Trial) {
 	if !t.Outcome.OK() {
 		return
 	}
-	if f.fewestValues == nil {
-		f.fewestValues = map[string]int64{}
-		for name, m := range t.Metrics {
-			f.fewestValues[name] = m.Count
+	if f.complete == nil {
+		f.complete = map[string]completeTrials{}
+	}
+	counts := valueCounts{}
+	for name, m := range t.Metrics {
+		counts[name] = m.Count
+	}
+	key := fmt.Sprint(length)
+	f.complete[key] = completeTrials{length, f.complete[key].fewestValues.lowerTo(counts)}
+}
+
+// expectedValues returns how many values a complete training of a length has at least; nil if no trial shows that. In a search over the
+// length, few trials share one, so the next shorter length stands in. Longer trials can only lower the result: if one has fewer values, the
+// script ends some trainings by itself.
+func (f FinishedTrials) expectedValues(length PlannedLength) valueCounts {
+	var nearest *completeTrials
+	for _, key := range slices.Sorted(maps.Keys(f.complete)) {
+		c := f.complete[key]
+		if c.length.IsAtMost(length) && (nearest == nil || nearest.length.IsAtMost(c.length)) {
+			nearest = &c
 		}
 	}
-	for name, fewest := range f.fewestValues {
-		f.fewestValues[name] = min(fewest, t.Metrics[name].Count)
+	if nearest == nil {
+		return nil
 	}
+	return f.fewestValuesFrom(nearest.length)
+}
+
+// fewestValuesFrom returns the fewest values of the complete trials that have at least a length; nil if there is none.
+func (f FinishedTrials) fewestValuesFrom(length PlannedLength) (fewest valueCounts) {
+	for _, c := range f.complete {
+		if length.IsAtMost(c.length) {
+			fewest = fewest.lowerTo(c.fewestValues)
+		}
+	}
+	return fewest
 }
 
 // Pace describes how a running attempt has advanced. Its maps are immutable.
@@ -131,19 +181,24 @@ func (p Pace) IsStuck(f FinishedTrials) bool {
 }
 
 // IsHung reports whether the attempt has broken off in the middle of its training. A script may also end its training early, and then evaluate,
-// so the silence must also far exceed longestPause. An attempt that resumes may hang again before its first value, and is then judged by earlier, the
-// metrics of the attempt that it retries.
-func (p Pace) IsHung(f FinishedTrials, longestPause time.Duration, objective string, earlier map[string]Summary) bool {
-	metrics := p.metrics
-	if len(metrics) == 0 {
-		metrics = earlier
-	}
+// so the silence must also far exceed longestPause.
+func (p Pace) IsHung(f FinishedTrials, length PlannedLength, longestPause time.Duration, objective string) bool {
+	expected := f.expectedValues(length)
 	// The objective is the best measure of progress, because the number of other values often depends on the batch size.
 	curve := objective
-	if f.fewestValues[objective] <= minValuesToStop {
-		curve = longestSeries(metrics)
+	if expected[objective] <= minValuesToStop {
+		curve = longestSeries(p.metrics)
 	}
-	isIncomplete := func(metric string) bool { return metrics[metric].Count < f.fewestValues[metric] }
-	brokeOff := metrics[curve].Count >= minValuesToStop && isIncomplete(curve) && isIncomplete(objective)
+	isIncomplete := func(metric string) bool { return p.metrics[metric].Count < expected[metric] }
+	brokeOff := p.metrics[curve].Count >= minValuesToStop && isIncomplete(curve) && isIncomplete(objective)
 	return brokeOff && p.Silence > max(minMinutesToStop*HangMinute, p.overdueAfter(curve), 3*longestPause, f.longest)
+}
+
+// IsHungRetry reports whether the retry of a crash is worth a stop, although it may not be in mid-training. Its sweep would have ended without
+// it, so a report is enough. But the trial may only have met an outage, and a restart of the coordinator forgets longestPause. So it must
+// also have stood still for longer than any finished trial ran, quiet phases included. Beside only shorter trainings, silence alone proves nothing.
+func (p Pace) IsHungRetry(f FinishedTrials, length PlannedLength, longestPause time.Duration) bool {
+	hasPeer := f.fewestValuesFrom(length) != nil
+	isReported := (hasPeer && p.IsSilent(longestPause)) || p.IsStuck(f)
+	return isReported && p.SinceLastStep() > f.longest
 }

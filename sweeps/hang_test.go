@@ -62,9 +62,9 @@ func TestOnlyTrialsThatBrokeOffCountAsHung(t *testing.T) {
 	} {
 		var f FinishedTrials
 		for _, trial := range c.finished {
-			f.Add(trial)
+			f.Add(trial, nil)
 		}
-		if got := c.pace.IsHung(f, 0, "acc", nil); got != c.want {
+		if got := c.pace.IsHung(f, nil, 0, "acc"); got != c.want {
 			t.Errorf("silence %s: hung is %t, want %t", name, got, c.want)
 		}
 	}
@@ -72,9 +72,9 @@ func TestOnlyTrialsThatBrokeOffCountAsHung(t *testing.T) {
 
 func TestNormalPausesDelayReportsAndStops(t *testing.T) {
 	var f FinishedTrials
-	f.Add(finishedAfter(40*time.Minute, ClassOK, map[string]int64{"acc": 10}))
+	f.Add(finishedAfter(40*time.Minute, ClassOK, map[string]int64{"acc": 10}), nil)
 	p := measure(map[string]int64{"acc": 1}, time.Minute, 7, 70*time.Minute)
-	if !p.IsHung(f, 0, "acc", nil) || p.IsHung(f, 30*time.Minute, "acc", nil) {
+	if !p.IsHung(f, nil, 0, "acc") || p.IsHung(f, nil, 30*time.Minute, "acc") {
 		t.Error("a silence of 70 minutes must count as a hang only if no trial has continued after 30")
 	}
 	if !p.IsSilent(30*time.Minute) || p.IsSilent(time.Hour) {
@@ -87,28 +87,78 @@ func TestNormalPausesDelayReportsAndStops(t *testing.T) {
 
 func TestPaceSurvivesARestartOfTheCoordinator(t *testing.T) {
 	var f FinishedTrials
-	f.Add(finishedAfter(20*time.Minute, ClassOK, map[string]int64{"acc": 20}))
+	f.Add(finishedAfter(20*time.Minute, ClassOK, map[string]int64{"acc": 20}), nil)
 	metrics := series(map[string]int64{"acc": 10})
-	if p := (Pace{}).Update(Activity{Age: 70 * time.Minute, Silence: time.Hour}, metrics); !p.IsHung(f, 0, "acc", nil) {
+	if p := (Pace{}).Update(Activity{Age: 70 * time.Minute, Silence: time.Hour}, metrics); !p.IsHung(f, nil, 0, "acc") {
 		t.Error("a fast trial that has been silent for an hour does not count as hung")
 	}
-	if p := (Pace{}).Update(Activity{Age: 21 * time.Hour, Silence: time.Hour}, metrics); p.IsHung(f, 0, "acc", nil) || p.IsSilent(0) {
+	if p := (Pace{}).Update(Activity{Age: 21 * time.Hour, Silence: time.Hour}, metrics); p.IsHung(f, nil, 0, "acc") || p.IsSilent(0) {
 		t.Error("a trial with epochs of two hours is suspected after one")
 	}
 }
 
-func TestResumedRetryIsJudgedByItsEarlierValues(t *testing.T) {
-	var f FinishedTrials
-	f.Add(finishedAfter(20*time.Minute, ClassOK, map[string]int64{"acc": 20}))
-	p := measure(nil, time.Minute, 0, time.Hour)
-	if p.IsHung(f, 0, "acc", nil) || !p.IsHung(f, 0, "acc", series(map[string]int64{"acc": 3})) {
-		t.Error("an attempt without values must count as hung only if the attempt that it retries broke off")
+func epochs(n int64) PlannedLength { return PlannedLength{"epochs": float64(n)} }
+
+func TestHangIsJudgedByThePlannedLength(t *testing.T) {
+	type valuesByEpochs = map[int64]int64
+	for name, c := range map[string]struct {
+		complete valuesByEpochs
+		length   PlannedLength
+		values   int64
+		want     bool
+	}{
+		"midway, beside a shorter trial":         {valuesByEpochs{1: 1, 4: 4, 8: 8}, epochs(8), 4, true},
+		"at the end of a short trial":            {valuesByEpochs{4: 4, 8: 8}, epochs(4), 4, false},
+		"at the end of the first short trial":    {valuesByEpochs{8: 8}, epochs(4), 4, false},
+		"before the end of the next shorter one": {valuesByEpochs{2: 2, 9: 9, 30: 30, 100: 100}, epochs(40), 29, true},
+		"after the end of the next shorter one":  {valuesByEpochs{2: 2, 9: 9, 30: 30, 100: 100}, epochs(40), 30, false},
+		"where a longer trial ended by itself":   {valuesByEpochs{30: 30, 100: 12}, epochs(30), 12, false},
+		"before that":                            {valuesByEpochs{30: 30, 100: 12}, epochs(30), 11, true},
+		"with a length in another unit":          {valuesByEpochs{8: 8}, PlannedLength{"steps": 1000}, 4, false},
+		"with an unknown length":                 {valuesByEpochs{8: 8}, nil, 4, false},
+	} {
+		var f FinishedTrials
+		for planned, values := range c.complete {
+			f.Add(finishedAfter(20*time.Minute, ClassOK, map[string]int64{"acc": values}), epochs(planned))
+		}
+		if got := measure(map[string]int64{"acc": 1}, time.Minute, c.values, time.Hour).IsHung(f, c.length, 0, "acc"); got != c.want {
+			t.Errorf("silence %s: hung is %t, want %t", name, got, c.want)
+		}
+	}
+}
+
+func TestRetryIsStoppedOnceItIsReported(t *testing.T) {
+	epoch := map[string]int64{"acc": 1}
+	silent := func(d time.Duration) Pace { return measure(nil, time.Minute, 0, d) }
+	for name, c := range map[string]struct {
+		longest, pause time.Duration // of the finished trials, which have 8 epochs
+		epochs         int64
+		pace           Pace
+		want           bool
+	}{
+		"before its first value":            {20 * time.Minute, 0, 8, silent(30 * time.Minute), true},
+		"before the report":                 {20 * time.Minute, 0, 8, silent(29 * time.Minute), false},
+		"after its last value":              {9 * time.Minute, 0, 8, measure(epoch, time.Minute, 8, 10*time.Minute), true},
+		"in a usual pause":                  {time.Hour, 50 * time.Minute, 8, silent(90 * time.Minute), false},
+		"in a pause that a restart forgot":  {time.Hour, 0, 8, silent(50 * time.Minute), false},
+		"before any trial has finished":     {0, 0, 8, silent(9 * time.Hour), false},
+		"beside only shorter trials":        {time.Hour, 0, 32, silent(9 * time.Hour), false},
+		"for ten times as long as they ran": {time.Hour, 0, 32, silent(10 * time.Hour), true},
+		"while it prints":                   {time.Hour, 0, 8, Pace{}.Update(Activity{Age: 10 * time.Hour}, nil), true},
+	} {
+		var f FinishedTrials
+		if c.longest > 0 {
+			f.Add(finishedAfter(c.longest, ClassOK, map[string]int64{"acc": 8}), epochs(8))
+		}
+		if got := c.pace.IsHungRetry(f, epochs(c.epochs), c.pause); got != c.want {
+			t.Errorf("a retry that stands still %s: hung is %t, want %t", name, got, c.want)
+		}
 	}
 }
 
 func TestPrintingTrialIsStuckOnlyWithoutNewSteps(t *testing.T) {
 	var f FinishedTrials
-	f.Add(finishedAfter(10*time.Minute, ClassOK, map[string]int64{"acc": 20}))
+	f.Add(finishedAfter(10*time.Minute, ClassOK, map[string]int64{"acc": 20}), nil)
 	var stuck, slow Pace
 	for age := time.Minute; age <= 100*time.Minute; age += time.Minute {
 		if stuck.IsStuck(f) {

@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -56,6 +57,7 @@ const (
 // fate is the course of one attempt.
 type fate struct {
 	length     time.Duration // of the complete training
+	epochs     int64         // that it plans; 0 for scoreEpochs
 	share      float64       // of that length, after which it ends, hangs or is pruned
 	evaluation float64       // the share of that length that follows the last epoch, in silence
 	err        string        // empty unless it fails
@@ -68,6 +70,8 @@ type fate struct {
 
 func (f fate) runTime() time.Duration { return scaleDuration(f.length, f.share) }
 
+func (f fate) plannedEpochs() int64 { return cmp.Or(f.epochs, scoreEpochs) }
+
 // hasResult reports whether the attempt trains as far as it should, without an error.
 func (f fate) hasResult() bool { return f.err == "" && (f.share == 1 || f.isPruned) }
 
@@ -75,8 +79,8 @@ func (f fate) hasResult() bool { return f.err == "" && (f.share == 1 || f.isPrun
 func (f fate) epochsAfter(ran time.Duration) int64 {
 	const roundingError = 1e-6
 	trained := min(1, min(f.share, float64(ran)/float64(f.length))/(1-f.evaluation))
-	epochs := int64(trained*scoreEpochs + roundingError)
-	if f.isQuiet && epochs < scoreEpochs {
+	epochs := int64(trained*float64(f.plannedEpochs()) + roundingError)
+	if f.isQuiet && epochs < f.plannedEpochs() {
 		return 0
 	}
 	return epochs
@@ -84,7 +88,7 @@ func (f fate) epochsAfter(ran time.Duration) int64 {
 
 // timeOfEpoch returns how long after its start the attempt prints an epoch.
 func (f fate) timeOfEpoch(epoch int64) time.Duration {
-	return scaleDuration(f.length, (1-f.evaluation)*float64(epoch)/scoreEpochs)
+	return scaleDuration(f.length, (1-f.evaluation)*float64(epoch)/float64(f.plannedEpochs()))
 }
 
 // failAtOnce makes the attempt fail before its first epoch, unless it does so already.
@@ -143,7 +147,7 @@ func (l *luck) fateOf(m misfortune, trial int64, onLastWorker bool) fate {
 	}
 	stop := prunedShare * (1 - f.evaluation)
 	if l.isPruned[trial] && !f.isQuiet && f.share > stop { // the pruner comes before a later crash or hang
-		return fate{length: f.length, share: stop, evaluation: f.evaluation, isPruned: true}
+		return fate{length: f.length, epochs: f.epochs, share: stop, evaluation: f.evaluation, isPruned: true}
 	}
 	return f
 }
@@ -278,6 +282,16 @@ func printsOnlyAtEnd(_ *luck, _ int64, _ bool, f *fate) { f.isQuiet = true }
 
 func evaluatesLong(_ *luck, _ int64, _ bool, f *fate) { f.evaluation = 0.8 }
 
+// blocksDifferInLength gives each block its own number of epochs. The shortest trials then evaluate for longer than any other trial runs.
+func blocksDifferInLength(l *luck, trial int64, _ bool, f *fate) {
+	const fewest = 4
+	f.epochs = []int64{20, fewest, 40, 10}[(trial/scoreBlockSize+l.block)%scoreBlocks]
+	f.length = scaleDuration(f.length, float64(f.epochs)/scoreEpochs)
+	if f.epochs == fewest {
+		f.length, f.evaluation = 25*f.length, 24.0/25
+	}
+}
+
 // misfortunes returns the rows of the scorecard.
 func misfortunes() []misfortune {
 	const (
@@ -350,6 +364,7 @@ func misfortunes() []misfortune {
 	add("one never exits", kindHang, scoreGrid, hangsIf(isVictim, 1))
 	add("none ever exits", kindHang, scoreGrid, hangsIf(every, 1))
 	add("hang + 50x slower", kindHang, scoreGrid, slowVictim(50), hangsByChance)
+	add("hang + several lengths", kindHang, scoreGrid, blocksDifferInLength, hangsByChance)
 
 	add("always fails at once", kindBrokenScript, scoreGrid, invalidIf(every))
 	add("always fails after training", kindBrokenScript, scoreGrid, crashesLateIf(every))

@@ -211,7 +211,7 @@ func (n *night) commit(changes Changes) {
 	n.store.writeTrials(changes.Trials)
 	for _, t := range changes.Trials {
 		if t.Sweep == scoredSweep {
-			n.finished.Add(t)
+			n.finished.Add(t, n.plannedLength(t.Index))
 		}
 	}
 	for _, sw := range changes.Sweeps {
@@ -320,13 +320,24 @@ func (n *night) measureUntil(next time.Duration) time.Duration {
 				metrics["loss"] = sweeps.Summary{Count: epochs, LastStep: epochs}
 			}
 			a.pace = a.pace.Update(sweeps.Activity{Age: age, Silence: age - a.timeOfEpoch(epochs)}, metrics)
-			a.isHung = a.pace.IsHung(n.finished, 0, "loss", nil)
+			a.isHung = a.pace.MayHang() && n.countsAsHung(a)
 			if a.isHung {
 				next = at
 			}
 		}
 	}
 	return next
+}
+
+// countsAsHung applies the rules like a coordinator that has seen no pause, as after a restart.
+func (n *night) countsAsHung(a *nightAttempt) bool {
+	length := n.plannedLength(a.Ref.Index)
+	isHungRetry := slices.Contains(n.record().RetriedCrashes, a.Ref.Index) && a.pace.IsHungRetry(n.finished, length, 0)
+	return isHungRetry || a.pace.IsHung(n.finished, length, 0, "loss")
+}
+
+func (n *night) plannedLength(trial int64) sweeps.PlannedLength {
+	return sweeps.PlannedLength{"epochs": float64(n.planned[trial].plannedEpochs())}
 }
 
 func (n *night) advanceTo(next time.Duration) {
@@ -362,7 +373,7 @@ func (n *night) exit(a *nightAttempt) {
 	if a.Ref.Sweep != scoredSweep {
 		return
 	}
-	n.isTrained[a.Ref.Index] = epochs == scoreEpochs || a.isPruned
+	n.isTrained[a.Ref.Index] = epochs == a.plannedEpochs() || a.isPruned
 	if a.Ref.Attempt > 1 && !a.outcome.OK() && !a.isPruned {
 		n.wastedTime += ran
 	}

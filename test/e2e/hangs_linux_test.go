@@ -33,9 +33,13 @@ func newHangSweep(t *testing.T, epoch int, command, extraYAML string) hangSweep 
   if [ $e -lt 7 ]; then echo "weights $1 $e" > model.pt; echo "epoch=$e acc=0.$1$e"; fi
 done
 `, epoch, command)
+	return writeHangSweep(t, script, "method: grid\ncommand: [sh, train.sh, '${x}']\nparameters: {x: {values: [1, 9, 2]}}\noutputs: [model.pt]\n"+extraYAML)
+}
+
+func writeHangSweep(t *testing.T, script, yaml string) hangSweep {
 	s := hangSweep{t, t.TempDir(), t.TempDir()}
-	file := "method: grid\nmetric: {name: acc, goal: maximize}\ncommand: [sh, train.sh, '${x}']\nparameters: {x: {values: [1, 9, 2]}}\noutputs: [model.pt]\n"
-	for name, text := range map[string]string{"train.sh": script, "s.yaml": file + "env: {MARKS: " + s.home + "}\n" + extraYAML} {
+	file := "metric: {name: acc, goal: maximize}\nenv: {MARKS: " + s.home + "}\n" + yaml
+	for name, text := range map[string]string{"train.sh": script, "s.yaml": file} {
 		if err := os.WriteFile(filepath.Join(s.dir, name), []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -83,6 +87,61 @@ func TestDeadlockedTrialIsStoppedAndRetried(t *testing.T) {
 		s.start().Wait().Want(t, 1).WantStdout(t, "best trial: 2", "counts as hung")
 		s.wantSecondTrial("failed,timeout,2")
 	})
+}
+
+const passEpochs = "command: [sh, train.sh, '${epochs}']\n"
+
+func TestHangIsStoppedInASHA(t *testing.T) {
+	t.Parallel()
+	// The second trial of the longer rung hangs, when it has more values than any trial of the shorter one.
+	const train = `[ $1 = 2 ] || mkdir "$MARKS/first" 2>/dev/null || ! mkdir "$MARKS/second" 2>/dev/null || hang=5
+for e in $(seq $((${done:-0} + 1)) $1); do
+  [ $e != "$hang" ] || sleep 600
+  echo $e > "$SWATH_CHECKPOINT_DIR/epoch"; echo "epoch=$e acc=0.$((10 + SWATH_INDEX))$e"
+done`
+	for resume, script := range map[string]string{"false": train, "true": `done=$(cat "$SWATH_CHECKPOINT_DIR/epoch" 2>/dev/null)` + "\n" + train} {
+		t.Run("resume "+resume, func(t *testing.T) {
+			t.Parallel()
+			s := writeHangSweep(t, script, passEpochs+"method: asha\nrun_cap: 16\nparameters: {epochs: {values: [2, 6]}, x: {min: 0.0, max: 1.0}}\n"+
+				"budget: {parameter: epochs, sampler: random, resume: "+resume+"}\n")
+			s.start().Wait().Want(t, 0).WantStderr(t, "counts as hung")
+			rows := s.command("results", "s", "--columns", "state,epochs", "--where", "attempts == 2", "--format", "csv").Out
+			if got := strings.Fields(rows); !slices.Equal(got[1:], []string{"finished,6"}) {
+				t.Errorf("the trials with a second attempt are %q, want one that has finished 6 epochs", got)
+			}
+		})
+	}
+}
+
+func TestShortTrialIsSparedInItsEvaluation(t *testing.T) {
+	t.Parallel()
+	s := writeHangSweep(t, `for e in $(seq $1); do echo epoch=$e acc=0.$e; done; [ $1 != 4 ] || `+awaitRelease,
+		passEpochs+"method: grid\nparameters: {epochs: {values: [8, 4, 6]}}\n")
+	run := s.start()
+	s.awaitSilence()
+	s.release()
+	run.Wait().Want(t, 0)
+	s.wantSecondTrial("finished,ok,1")
+}
+
+func TestHangingSecondChanceKeepsTheCrash(t *testing.T) {
+	t.Parallel()
+	const crash = `mkdir "$MARKS/lock" 2>/dev/null && { echo "RuntimeError: bad luck" >&2; exit 1; }; `
+	for name, c := range map[string]struct {
+		epoch   int
+		command string
+	}{
+		"before its first value": {1, crash + "sleep 600"},
+		"while it prints":        {1, crash + "while sleep 0.1; do echo waiting for the lock; done"},
+		"after its last value":   {7, crash + "sleep 600"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newHangSweep(t, c.epoch, c.command, "")
+			s.start().Wait().Want(t, 1).WantStdout(t, "best trial: 2", "bad luck")
+			s.wantSecondTrial("failed,timeout,2")
+		})
+	}
 }
 
 // awaitSilence waits until the status reports a silence of at least ten seconds, which is far beyond the rule's limit.
