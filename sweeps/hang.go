@@ -196,9 +196,16 @@ func (p Pace) IsHung(f FinishedTrials, length PlannedLength, longestPause time.D
 
 // IsHungRetry reports whether the retry of a crash is worth a stop, although it may not be in mid-training. Its sweep would have ended without
 // it, so a report is enough. But the trial may only have met an outage, and a restart of the coordinator forgets longestPause. So it must
-// also have stood still for longer than any finished trial ran, quiet phases included. Beside only shorter trainings, silence alone proves nothing.
-func (p Pace) IsHungRetry(f FinishedTrials, length PlannedLength, longestPause time.Duration) bool {
+// also have stood still for longer than any finished trial or past attempt of its own ran, quiet phases included. Beside only shorter
+// trainings, silence alone proves nothing.
+func (p Pace) IsHungRetry(f FinishedTrials, length PlannedLength, longestPause time.Duration, past []PastAttempt) bool {
+	longest := f.longest
+	for _, a := range past {
+		if !a.Started.IsZero() {
+			longest = max(longest, a.Ended.Sub(a.Started))
+		}
+	}
 	hasPeer := f.fewestValuesFrom(length) != nil
 	isReported := (hasPeer && p.IsSilent(longestPause)) || p.IsStuck(f)
-	return isReported && p.SinceLastStep() > f.longest
+	return isReported && p.SinceLastStep() > longest
 }

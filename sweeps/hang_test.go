@@ -150,8 +150,20 @@ func TestRetryIsStoppedOnceItIsReported(t *testing.T) {
 		if c.longest > 0 {
 			f.Add(finishedAfter(c.longest, ClassOK, map[string]int64{"acc": 8}), epochs(8))
 		}
-		if got := c.pace.IsHungRetry(f, epochs(c.epochs), c.pause); got != c.want {
+		if got := c.pace.IsHungRetry(f, epochs(c.epochs), c.pause, nil); got != c.want {
 			t.Errorf("a retry that stands still %s: hung is %t, want %t", name, got, c.want)
+		}
+	}
+}
+
+func TestRetryOfASlowTrialGetsTheTimeOfItsCrashedAttempt(t *testing.T) {
+	var f FinishedTrials
+	f.Add(finishedAfter(20*time.Minute, ClassOK, map[string]int64{"acc": 8}), nil)
+	start := time.Unix(1, 0)
+	past := []PastAttempt{{Started: start, Ended: start.Add(2 * time.Hour)}, {Ended: start}} // the second never started
+	for silence, want := range map[time.Duration]bool{2 * time.Hour: false, 3 * time.Hour: true} {
+		if got := measure(nil, time.Minute, 0, silence).IsHungRetry(f, nil, 0, past); got != want {
+			t.Errorf("after a silence of %s, hung is %t, want %t", silence, got, want)
 		}
 	}
 }

@@ -331,8 +331,8 @@ func (n *night) measureUntil(next time.Duration) time.Duration {
 
 // countsAsHung applies the rules like a coordinator that has seen no pause, as after a restart.
 func (n *night) countsAsHung(a *nightAttempt) bool {
-	length := n.plannedLength(a.Ref.Index)
-	isHungRetry := slices.Contains(n.record().RetriedCrashes, a.Ref.Index) && a.pace.IsHungRetry(n.finished, length, 0)
+	length, past := n.plannedLength(a.Ref.Index), n.store.trials[scoredSweep][a.Ref.Index].Past
+	isHungRetry := slices.Contains(n.record().RetriedCrashes, a.Ref.Index) && a.pace.IsHungRetry(n.finished, length, 0, past)
 	return isHungRetry || a.pace.IsHung(n.finished, length, 0, "loss")
 }
 

@@ -99,7 +99,8 @@ for e in $(seq $((${done:-0} + 1)) $1); do
   [ $e != "$hang" ] || sleep 600
   echo $e > "$SWATH_CHECKPOINT_DIR/epoch"; echo "epoch=$e acc=0.$((10 + SWATH_INDEX))$e"
 done`
-	for resume, script := range map[string]string{"false": train, "true": `done=$(cat "$SWATH_CHECKPOINT_DIR/epoch" 2>/dev/null)` + "\n" + train} {
+	const load = `[ $1 = 2 ] || done=$(cat "$SWATH_CHECKPOINT_DIR/epoch") || exit 1` + "\n"
+	for resume, script := range map[string]string{"false": train, "true": load + train} {
 		t.Run("resume "+resume, func(t *testing.T) {
 			t.Parallel()
 			s := writeHangSweep(t, script, passEpochs+"method: asha\nrun_cap: 16\nparameters: {epochs: {values: [2, 6]}, x: {min: 0.0, max: 1.0}}\n"+
