@@ -87,7 +87,7 @@ func (f *FinishedTrials) Add(t *Trial, length PlannedLength) {
 
 // expectedValues returns how many values a complete training of a length has at least; nil if no trial shows that. In a search over the
 // length, few trials share one, so the next shorter length stands in. Longer trials can only lower the result: if one has fewer values, the
-// script ends some trainings by itself.
+// script has its own early stopping.
 func (f FinishedTrials) expectedValues(length PlannedLength) valueCounts {
 	var nearest *completeTrials
 	for _, key := range slices.Sorted(maps.Keys(f.complete)) {
@@ -197,7 +197,7 @@ func (p Pace) IsHung(f FinishedTrials, length PlannedLength, longestPause time.D
 // IsHungRetry reports whether the retry of a crash is worth a stop, although it may not be in mid-training. Its sweep would have ended without
 // it, so a report is enough. But the trial may only have met an outage, and a restart of the coordinator forgets longestPause. So it must
 // also have stood still for longer than any finished trial or past attempt of its own ran, quiet phases included. Beside only shorter
-// trainings, silence alone proves nothing.
+// trials, silence alone proves nothing.
 func (p Pace) IsHungRetry(f FinishedTrials, length PlannedLength, longestPause time.Duration, past []PastAttempt) bool {
 	longest := f.longest
 	for _, a := range past {
