@@ -40,3 +40,23 @@ func TestHungTrialIsStoppedOnlyIfOthersWait(t *testing.T) {
 		}
 	}
 }
+
+func TestHungTrialIsStoppedIfASecondChanceIsDue(t *testing.T) {
+	for name, c := range map[string]struct {
+		policy Policy
+		want   bool
+	}{
+		"by default":             {want: true},
+		"without second chances": {policy: Policy{SkipsSecondChances: true}},
+	} {
+		l := newOneGPULab(t).failWhen(licenseError, func(e Start) bool { return e.Ref.Index == 1 }).submit("s", "", 3, c.policy)
+		l.advanceUntil(func(sw *sweeps.Sweep) bool { return sw.Finished == 1 && sw.Failed == 1 && sw.Running == 1 })
+		ref := sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "s", Index: 2}, Attempt: 1}
+		if err := l.state.Step(l.now, AttemptHung{Ref: ref, Message: "hung"}); err != nil {
+			t.Fatal(err)
+		}
+		if got := slices.ContainsFunc(l.state.TakeEffects(), func(e Effect) bool { stop, _ := e.(Stop); return stop.Ref == ref }); got != c.want {
+			t.Errorf("%s: stopped is %t, want %t", name, got, c.want)
+		}
+	}
+}
