@@ -196,8 +196,8 @@ func (p Pace) IsHung(f FinishedTrials, length PlannedLength, longestPause time.D
 
 // IsHungRetry reports whether the retry of a crash is worth a stop, although it may not be in mid-training. Its sweep would have ended without
 // it, so a report is enough. But the trial may only have met an outage, and a restart of the coordinator forgets longestPause. So it must
-// also have stood still for longer than any finished trial or past attempt of its own ran, quiet phases included. Beside only shorter
-// trials, silence alone proves nothing.
+// also have stood still for longer than any finished trial or past attempt of its own ran, quiet phases included. Silence alone proves
+// nothing beside only shorter trials, or after a transient error, whose retry may come when few trials have finished.
 func (p Pace) IsHungRetry(f FinishedTrials, length PlannedLength, longestPause time.Duration, past []PastAttempt) bool {
 	longest := f.longest
 	for _, a := range past {
@@ -206,6 +206,7 @@ func (p Pace) IsHungRetry(f FinishedTrials, length PlannedLength, longestPause t
 		}
 	}
 	hasPeer := f.fewestValuesFrom(length) != nil
-	isReported := (hasPeer && p.IsSilent(longestPause)) || p.IsStuck(f)
+	metOutage := len(past) > 0 && past[len(past)-1].Outcome.IsTransient()
+	isReported := (hasPeer && !metOutage && p.IsSilent(longestPause)) || p.IsStuck(f)
 	return isReported && p.SinceLastStep() > longest
 }

@@ -168,6 +168,17 @@ func TestRetryOfASlowTrialGetsTheTimeOfItsCrashedAttempt(t *testing.T) {
 	}
 }
 
+func TestASilentRetryAfterAnOutageMayBeSlowerThanTheFinishedTrials(t *testing.T) {
+	var f FinishedTrials
+	f.Add(finishedAfter(time.Hour, ClassOK, map[string]int64{"acc": 1}), nil)
+	past := []PastAttempt{{Outcome: Outcome{Class: ClassExit, Message: "Connection refused"}}}
+	for silence, want := range map[time.Duration]bool{9 * time.Hour: false, 10 * time.Hour: true} {
+		if got := measure(nil, time.Minute, 0, silence).IsHungRetry(f, nil, 0, past); got != want {
+			t.Errorf("after a silence of %s, hung is %t, want %t", silence, got, want)
+		}
+	}
+}
+
 func TestPrintingTrialIsStuckOnlyWithoutNewSteps(t *testing.T) {
 	var f FinishedTrials
 	f.Add(finishedAfter(10*time.Minute, ClassOK, map[string]int64{"acc": 20}), nil)
