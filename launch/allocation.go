@@ -11,27 +11,30 @@ import (
 // AllocationEnd returns when Slurm ends the job in which this process runs; zero if it runs in none, or the job has no
 // limit. A job that should have ended is an earlier one, whose variables a terminal has kept.
 func AllocationEnd(ctx context.Context, now time.Time) time.Time {
-	if at, err := strconv.ParseInt(os.Getenv("SLURM_JOB_END_TIME"), 10, 64); err == nil && at > 0 {
-		if end := time.Unix(at, 0); end.After(now) {
-			return end
-		}
+	// The variable keeps the limit of the job's launch, which backfill or an administrator may have changed. But a container has no squeue.
+	text := timeLeftOfJob(ctx)
+	if text == "UNLIMITED" {
 		return time.Time{}
 	}
+	if left, ok := parseSlurmTime(text); ok && left > 0 {
+		return now.Add(left)
+	}
+	if at, err := strconv.ParseInt(os.Getenv("SLURM_JOB_END_TIME"), 10, 64); err == nil && at > now.Unix() {
+		return time.Unix(at, 0)
+	}
+	return time.Time{}
+}
+
+// timeLeftOfJob returns what squeue prints for the job of this process, or "". Unlike the job's end, it depends on no time zone or format.
+func timeLeftOfJob(ctx context.Context) string {
 	job := os.Getenv("SLURM_JOB_ID")
 	if job == "" {
-		return time.Time{}
+		return ""
 	}
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	out, err := runToolWithEnv(ctx, slurmEnviron(), nil, "squeue", "--noheader", "--jobs="+job, "--format=%L") // the time that is left
-	if err != nil {
-		return time.Time{}
-	}
-	left, ok := parseSlurmTime(strings.TrimSpace(string(out)))
-	if !ok {
-		return time.Time{}
-	}
-	return now.Add(left)
+	out, _ := runToolWithEnv(ctx, slurmEnviron(), nil, "squeue", "--noheader", "--jobs="+job, "--format=%L") // after an error, there is no output
+	return strings.TrimSpace(string(out))
 }
 
 // AllocationLength returns how long the job is in all that Slurm ends at a time. Older versions do not say when it began: then it begins now.
