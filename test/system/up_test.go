@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"os"
 	"os/exec"
 	"os/user"
@@ -336,10 +337,5 @@ func TestUpDirectly(t *testing.T) {
 // freePort is a port of loopback on which nobody listens.
 func freePort(t *testing.T) int {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = l.Close() }() // nobody connected
-	return l.Addr().(*net.TCPAddr).Port
+	return int(netip.MustParseAddrPort(harness.ReserveAddress(t)).Port())
 }
