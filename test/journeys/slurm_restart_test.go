@@ -72,7 +72,7 @@ func TestAttachedRunsRestartTheSlurmCoordinator(t *testing.T) {
 		_, later, _ := strings.Cut(paused.Stderr(), "restarting it")
 		return strings.Contains(later, "paused")
 	})
-	first.ok("touch p.go && swath resume p")
+	first.ok("swath resume p && touch p.go") // in this order, because a run ends with the last running trial of a paused sweep
 	paused.Wait().Want(t, 0).WantStdout(t, "3 finished")
 
 	// swath down on the other node is final.
