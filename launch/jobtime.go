@@ -61,6 +61,13 @@ func roundUpToMinutes(d time.Duration) time.Duration {
 // RaisesTime reports whether the launcher may choose the time of jobs, because the user has set none.
 func (s Slurm) RaisesTime() bool { return s.option(timeOption) == "" }
 
+// canShorten reports whether a job has a minimum time that is swath's to pass. It is passed only for [Need.MayShorten], because backfill
+// up to Slurm 25.05.2 gives a job its minimum, however much time is free.
+func (s Slurm) canShorten(n Need, p partitionLimits) bool {
+	t := p.jobTime(n, n.shutdownDuration(s.Grace), n.TimeRaises)
+	return t.least < t.limit && s.RaisesTime() && s.option(minTimeOption) == ""
+}
+
 // timeOptions returns the options of sbatch that concern a job's time, and the variables that describe them to its worker.
 func (s Slurm) timeOptions(n Need, p partitionLimits) (args []string, variables string) {
 	stop := n.shutdownDuration(s.Grace)
@@ -69,7 +76,7 @@ func (s Slurm) timeOptions(n Need, p partitionLimits) (args []string, variables 
 	if setsTime {
 		args = append(args, fmt.Sprintf("--time=%.0f", t.limit.Minutes()))
 	}
-	if t.least < t.limit && s.RaisesTime() && s.option(minTimeOption) == "" {
+	if n.MayShorten && s.canShorten(n, p) {
 		args = append(args, fmt.Sprintf("--time-min=%.0f", t.least.Minutes()))
 	}
 

@@ -25,6 +25,8 @@ type Need struct {
 	IsLongest bool `json:"-"`
 	// AvoidNodes lists nodes, separated by commas, that the job should not get. It is set only for [Queue.Submit].
 	AvoidNodes string `json:"-"`
+	// MayShorten lets the scheduler lower the job's time to that of one trial. It is set only for [Queue.Submit].
+	MayShorten bool `json:"-"`
 }
 
 // uploadTime is how long a job may live after its trials' grace period, to upload their checkpoints.
@@ -84,6 +86,8 @@ type Demand struct {
 	WantedRaises int
 	// Exclusions are the workers that get no trials of the sweep.
 	Exclusions []Exclusion
+	// ReplacesLongJob says that the job takes the place of one for which [Job.IsTooLong] holds.
+	ReplacesLongJob bool
 }
 
 // Exclusion identifies an excluded worker. A later job on the same node may inherit its ID, but has another name.

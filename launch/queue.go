@@ -37,6 +37,8 @@ type Job struct {
 	Template string // [Queue.Template] when the job was submitted
 	State    State
 	Reason   string // the scheduler's explanation of why the job is waiting or stuck; may be empty
+	// IsTooLong says that a reservation keeps the job waiting, and that one with [Need.MayShorten] would accept less time.
+	IsTooLong bool
 }
 
 // State is the scheduler's view of a job that has not ended.

@@ -53,16 +53,17 @@ func TestRaisedAndMinimumTimes(t *testing.T) {
 		{"", "-p main,long", Need{TimeRaises: 2}, "--time=1920 ", "TIME=64x"},
 		{"", "-p plain", Need{}, last, "--time"},
 		{"", "-p tiny", Need{}, "LEAD=0s", "--signal"},
-		{"", "-p tiny", Need{Time: 12 * time.Hour}, last, "--time-min"},
-		{"", "", Need{Time: 12 * time.Hour}, "--time=600 --time-min=252 ", last},
-		{"", "", Need{Time: 12 * time.Hour, TimeRaises: 1}, last, "--time-min"},
-		{"", "", Need{Time: 3 * time.Minute}, "--time=5 ", "--time-min"},
-		{"", "--time-min 30", Need{Time: 3 * time.Hour}, "=4x", "--time-min="},
-		{"", "-t 30", Need{Time: 3 * time.Hour}, last, "--time-min"},
-		{"", "-t30", Need{Time: 3 * time.Hour}, last, "--time-min"},
-		{"", "--time 1-0", Need{Time: 3 * time.Hour}, last, "--time-min"},
+		{"", "-p tiny", Need{Time: 12 * time.Hour, MayShorten: true}, last, "--time-min"},
+		{"", "", Need{Time: 3 * time.Hour}, "--time=182 ", "--time-min"},
+		{"", "", Need{Time: 12 * time.Hour, MayShorten: true}, "--time=600 --time-min=252 ", last},
+		{"", "", Need{Time: 12 * time.Hour, TimeRaises: 1, MayShorten: true}, last, "--time-min"},
+		{"", "", Need{Time: 3 * time.Minute, MayShorten: true}, "--time=5 ", "--time-min"},
+		{"", "--time-min 30", Need{Time: 3 * time.Hour, MayShorten: true}, "=4x", "--time-min="},
+		{"", "-t 30", Need{Time: 3 * time.Hour, MayShorten: true}, last, "--time-min"},
+		{"", "-t30", Need{Time: 3 * time.Hour, MayShorten: true}, last, "--time-min"},
+		{"", "--time 1-0", Need{Time: 3 * time.Hour, MayShorten: true}, last, "--time-min"},
 		{"", "--time=30", Need{}, last, "--time-min"},
-		{"30", "", Need{Time: 3 * time.Hour}, last, "--time-min"},
+		{"30", "", Need{Time: 3 * time.Hour, MayShorten: true}, last, "--time-min"},
 		{"2", "", Need{}, last, "--signal"},
 		{"", "--signal=B:USR1@5", Need{}, "LEAD=0s", "--time"},
 	} {
@@ -172,6 +173,56 @@ i=1; for job in 'RUNNING|a|None' 'PENDING|a|None' 'PENDING|a|Priority' 'PENDING|
 	}
 }
 
+// Only a job that a reservation keeps pending is worth replacing, and only if its replacement would differ.
+func TestJobsThatAreTooLong(t *testing.T) {
+	fakeSlurm(t, map[string]string{
+		"sinfo": "echo 'main*|10:00:00'; echo 'brief|30:00'", "squeue": `echo "1|$NAME|PENDING|main|$REASON"`, "scontrol": `echo "$RESERVATIONS"`,
+	})
+	const (
+		maintenance = "ReqNodeNotAvail, Reserved for maintenance"
+		reserved    = "ReqNodeNotAvail, May be reserved for other job"
+		down        = "ReqNodeNotAvail, UnavailableNodes:node1"
+		upcoming    = "State=INACTIVE"
+		begun       = "State=ACTIVE"
+		none        = "No reservations in the system"
+	)
+	long := Need{Time: 3 * time.Hour}
+	for _, c := range []struct {
+		args, reason, reservations string
+		need                       Need
+		want                       bool
+	}{
+		{"", maintenance, upcoming, long, true},
+		{"", maintenance, upcoming, Need{Time: time.Hour, Grace: time.Minute, Memory: 1 << 30, HasMoreMemory: true, TimeRaises: 1}, true},
+		{"", maintenance, none, long, true}, // the cluster hides them
+		{"", maintenance, begun, long, false},
+		{"", reserved, begun + " " + upcoming, long, true},
+		{"", reserved, none, long, false},
+		{"", down, upcoming, long, true},
+		{"", down, none, long, false},
+		{"", "Priority", upcoming, long, false},
+		{"", "Resources", upcoming, long, false},
+		{"", "Reservation", upcoming, long, false}, // the job's own has not begun
+		{"", maintenance, upcoming, Need{Time: 3 * time.Hour, MayShorten: true}, false},
+		{"", maintenance, upcoming, Need{}, false},
+		{"", maintenance, upcoming, Need{Time: 3 * time.Minute}, false},
+		{"-p brief", maintenance, upcoming, long, false},
+		{"--time=182", maintenance, upcoming, long, false},
+		{"--time-min=100", maintenance, upcoming, long, false},
+	} {
+		s := Slurm{Name: "h", Args: strings.Fields(c.args)}
+		args, _ := s.SbatchCommand(t.Context(), c.need)
+		t.Setenv("NAME", strings.TrimPrefix(args[2], "--job-name="))
+		t.Setenv("REASON", c.reason)
+		t.Setenv("RESERVATIONS", c.reservations)
+		want := Job{ID: "1", Need: c.need, Template: s.Template(), State: Waiting, Reason: c.reason + " (partition main)", IsTooLong: c.want}
+		want.MayShorten = false // a queue does not list it
+		if jobs, err := s.Jobs(t.Context()); err != nil || !slices.Equal(jobs, []Job{want}) {
+			t.Errorf("%+v: the jobs are %+v (%v), want %+v", c, jobs, err, want)
+		}
+	}
+}
+
 func TestNeedSurvivesTheJobName(t *testing.T) {
 	s := Slurm{Name: "h"}
 	for _, n := range []Need{{}, {Grace: 5 * time.Minute}, {CPUs: 2, Memory: 1 << 30, GPUs: 1, Time: time.Hour, Grace: time.Second, HasMoreMemory: true, TimeRaises: 2}, {TimeRaises: 1}} {
@@ -191,10 +242,28 @@ func TestPersonalDefaultsHideNoJob(t *testing.T) {
 	}
 }
 
+func TestAnUpcomingReservationRefusesNoJob(t *testing.T) {
+	fakeSlurm(t, map[string]string{
+		"sinfo": "", "scontrol": `echo "State=$STATE"`, "sbatch": `case "$*" in *--test-only) echo "$REFUSAL" >&2; exit 1;; esac; echo 7`,
+	})
+	const unavailable = "allocation failure: Requested node configuration is not available"
+	for _, c := range []struct{ refusal, state, wantID string }{
+		{unavailable, "INACTIVE", "7"},
+		{unavailable, "ACTIVE", ""},
+		{"allocation failure: Job violates accounting/QOS policy", "INACTIVE", ""},
+	} {
+		t.Setenv("REFUSAL", c.refusal)
+		t.Setenv("STATE", c.state)
+		if id, err := (Slurm{}).Submit(t.Context(), Need{}, ""); id != c.wantID || (err == nil) != (id != "") {
+			t.Errorf("%+v: the job is %q (%v)", c, id, err)
+		}
+	}
+}
+
 func TestARefusalKeepsItsReason(t *testing.T) {
 	fakeSlurm(t, map[string]string{"sinfo": "", "sbatch": `printf 'sbatch: error: QOSMaxWallDurationPerJobLimit\n\nallocation failure\n' >&2; exit 1`})
 	_, err := Slurm{Name: "h", Args: []string{"--qos=short"}}.Submit(t.Context(), Need{Time: 6 * time.Hour}, "")
-	const want = "sbatch: error: QOSMaxWallDurationPerJobLimit; allocation failure (the job requested --time=362 --time-min=132 --signal=B:TERM@60 --qos=short)"
+	const want = "sbatch: error: QOSMaxWallDurationPerJobLimit; allocation failure (the job requested --time=362 --signal=B:TERM@60 --qos=short)"
 	if err == nil || err.Error() != want {
 		t.Errorf("the error is %v", err)
 	}

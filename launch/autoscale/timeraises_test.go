@@ -21,7 +21,8 @@ func (q *limitedQueue) Submit(ctx context.Context, n launch.Need, join string) (
 	if n.TimeRaises > q.maxRaises {
 		return "", errors.New("too long")
 	}
-	q.submitted, n.IsLongest = n, false // a queue does not list it
+	q.submitted = n
+	n.IsLongest, n.MayShorten = false, false // a queue does not list them
 	return q.cluster.Submit(ctx, n, join)
 }
 
@@ -77,4 +78,35 @@ func TestRaisingTheTime(t *testing.T) {
 	if got := k.maxRaises(launch.Need{}); got != 0 {
 		t.Errorf("later jobs may have %d raises", got)
 	}
+}
+
+func TestReplacingAJobThatIsTooLong(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 5, "")
+	queue := &limitedQueue{cluster: c}
+	want := func(when, ids string, mayShorten bool) {
+		t.Helper()
+		k := c.autoscaler()
+		k.queue = queue
+		err := k.RunOnce(t.Context(), c.file)
+		var got []string
+		for _, j := range c.jobs {
+			got = append(got, j.ID)
+		}
+		if strings.Join(got, " ") != ids || queue.submitted.MayShorten != mayShorten || len(c.tokens) != len(got) {
+			t.Fatalf("%s: the jobs are %v (%v) with the tokens %v, and the last has %+v; want %s", when, got, err, c.tokens, queue.submitted, ids)
+		}
+	}
+	want("at first", "1 2", false)
+	c.jobs[0].IsTooLong = true
+	c.denial = errors.New("forbidden")
+	want("if the job cannot be canceled", "1 2", false)
+	c.denial = nil
+	want("before a reservation", "2 3", true)
+	want("in the next pass", "2 3", true)
+	c.sweep.Total = 1
+	c.jobs[1].IsTooLong = true
+	want("if no trial needs the job", "2", true)
+	c.sweep.Total = 2
+	want("after the reservation", "2 4", false)
 }
