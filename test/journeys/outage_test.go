@@ -45,3 +45,27 @@ func TestASearchOutlastsOutages(t *testing.T) {
 	}
 	l.checkResults("lr-search")
 }
+
+// failInTwoWays makes train.py skip a run whose directory exists, and crash in it in trial 1. Trial 2 always fills the shared memory.
+const failInTwoWays = `if index == 2:
+    raise RuntimeError("unable to write to file </torch_1_4>: No space left on device (28)")
+if (home / "runs" / str(index)).exists():
+    raise SystemExit(0)
+(home / "runs" / str(index)).mkdir(parents=True)
+if index == 1:
+    raise KeyError("test")
+`
+
+// Neither a retry that does nothing nor an error that looks transient hides a failure, and the search runs all its other trials.
+func TestASearchKeepsItsRealFailures(t *testing.T) {
+	t.Parallel()
+	l := newLab(t)
+	laptop := l.laptop
+	const firstCheck = "if args.lr <= 0:"
+	laptop.write("project/train.py", strings.Replace(laptop.read("project/train.py"), firstCheck, failInTwoWays+firstCheck, 1))
+	laptop.write("project/sweep.yaml", strings.Replace(laptop.read("project/sweep.yaml"), "method: bayes", "method: random", 1))
+
+	laptop.start("swath run sweep.yaml --slots 1").Wait().WantStdout(t, "18 finished", "2 failed", "best trial: ")
+	laptop.ok("swath results lr-search --columns index,state,error --format csv").
+		WantStdout(t, "\n1,failed,exit code 1: KeyError: 'test' (in attempt 1", "\n2,failed,", "came again after another trial had finished")
+}
