@@ -455,14 +455,14 @@ func TestRestart(t *testing.T) {
 			}
 			for _, x := range list {
 				if s, ok := x.(dispatch.Start); ok {
-					a.run(s.Ref, sweeps.ClassOK)
+					a.run(s.Ref, sweeps.ClassOK, 2)
 				}
 			}
 			time.Sleep(lease / 4)
 			a.RenewLease()
 		}
-		w.want("s", sweeps.SweepFinished, "0 finished 2, 1 finished 1 loss 0.5, 2 finished 1, 3 finished 2, 4 finished 1")
-		w.want("t", sweeps.SweepFinished, "0 finished 1")
+		w.want("s", sweeps.SweepFinished, "0 finished 2 loss 2, 1 finished 1 loss 0.5, 2 finished 1, 3 finished 2 loss 2, 4 finished 1 loss 2")
+		w.want("t", sweeps.SweepFinished, "0 finished 1 loss 2")
 	})
 }
 

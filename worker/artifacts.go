@@ -80,17 +80,25 @@ func archiveReplacedArtifacts(root, sweep string, ref sweeps.AttemptRef, replace
 	})
 }
 
-// removeReplacedArtifacts removes what archiveReplacedArtifacts has set aside of an earlier attempt of the trial.
-func (at *attempt) removeReplacedArtifacts(replaced int) {
-	dir := keptArtifactsDir(at.agent.home.root, at.task.Sweep, at.start.Ref)
-	if dir == "" {
-		return
+// restoreReplacedArtifacts undoes archiveReplacedArtifacts after a crash, so that the retry's files replace those of the same name. The others must
+// stay: a script that resumes by itself may have saved its best model before the crash.
+func restoreReplacedArtifacts(root, sweep string, ref sweeps.AttemptRef, replaced int) error {
+	dir := keptArtifactsDir(root, sweep, ref)
+	archive := filepath.Join(dir, sweeps.ReplacedDir(replaced))
+	if _, err := os.Stat(archive); dir == "" || errors.Is(err, fs.ErrNotExist) {
+		return nil
 	}
-	dir = filepath.Join(dir, sweeps.ReplacedDir(replaced))
-	if err := fileio.RemoveTree(dir); err != nil {
-		at.log.Warn("cannot remove the artifacts of a crashed attempt", "dir", dir, "err", err)
+	unlock, err := lockArtifacts(root)
+	if err != nil {
+		return err
 	}
-	_ = os.Remove(filepath.Dir(dir)) // it stays if it has the files of other attempts
+	defer unlock()
+	if err := mergeDirs(dir, archive, false); err != nil {
+		return err
+	}
+	err = fileio.RemoveTree(archive)
+	_ = os.Remove(filepath.Dir(archive)) // it stays if it has the files of other attempts
+	return err
 }
 
 // keptArtifactsDir returns the directory with the artifacts that earlier attempts of the trial left; empty for none.

@@ -27,8 +27,8 @@ func TestAnErrorThatRecursIsNotTransient(t *testing.T) {
 			l.restartCoordinator()
 		}
 		l.advance().want("s", sweeps.SweepFinished, sweeps.Counts{Finished: 10, Failed: 4})
-		// Two configurations prove it, and the first also has the second chance of an ordinary error.
-		for index, attempts := range map[int64]int{1: 3, 4: 2, 7: 1, 10: 1} {
+		// Trial 7 crashes before a success has followed the second proof, and trial 1 also has the second chance of an ordinary error.
+		for index, attempts := range map[int64]int{1: 3, 4: 2, 7: 2, 10: 1} {
 			if trial := l.trial(index); trial.FailedTransiently() || trial.Attempt != attempts {
 				t.Errorf("%s: trial %d has %+v after %d attempts, want a bad result after %d", name, index, trial.Outcome, trial.Attempt, attempts)
 			}
@@ -63,13 +63,26 @@ func TestAWaitTriesNewConfigurationsBeforeThePause(t *testing.T) {
 	l.advance().want("s", sweeps.SweepFinished, sweeps.Counts{Finished: 8, Failed: 12})
 }
 
-func TestASearchRepeatsNoConfigurationThatItHasProposedAgain(t *testing.T) {
+func TestAnOutageThatReturnsIsNoProof(t *testing.T) {
 	t.Parallel()
-	l := newOneGPULab(t).failWhen(sharedMemoryError, isAmong(1, 2))
-	values := []float64{1, 2, 2, 3, 4, 5}
-	l.propose = func() sweeps.Params { return sweeps.Params{"x": values[l.sweeps["s"].Next]} }
-	l.submit("s", "", len(values), Policy{Searches: true}).advanceUntil(func(sw *sweeps.Sweep) bool { return sw.Next == 6 })
-	if first, second := l.trial(1), l.trial(2); first.Attempt != 1 || second.Attempt != 2 || second.FailedTransiently() {
-		t.Errorf("the twins have %d and %d attempts, and the second has %+v", first.Attempt, second.Attempt, second.Outcome)
+	for _, trials := range []int64{11, 60} {
+		l := newOneGPULab(t)
+		var returnedAt time.Time
+		l.failWhen(refusedError, func(s Start) bool {
+			if s.Ref.Attempt > 1 && returnedAt.IsZero() {
+				returnedAt = l.now
+			}
+			return s.Ref.Attempt == 1 && isAmong(3, 4, 5)(s) || l.now.Sub(returnedAt) < 4*time.Minute
+		})
+		l.submit("s", "", int(trials), Policy{}).advance().want("s", sweeps.SweepFinished, sweeps.Counts{Finished: trials})
+	}
+}
+
+func TestAnotherCrashIsNoProofOfARecurrence(t *testing.T) {
+	t.Parallel()
+	l := newOneGPULab(t).failWhen("KeyError: 3", func(s Start) bool { return s.Ref.Index == 1 && s.Ref.Attempt == 1 })
+	l.failWhen(refusedError, func(s Start) bool { return s.Ref.Index == 1 && s.Ref.Attempt > 1 }).submit("s", "", 4, Policy{}).advance()
+	if trial := l.trial(1); trial.Attempt != 2 || trial.Outcome.HasRecurred() {
+		t.Errorf("the trial has %+v after %d attempts", trial.Outcome, trial.Attempt)
 	}
 }

@@ -44,6 +44,7 @@ func TestARetryWithoutAResultKeepsTheCrash(t *testing.T) {
 		"a crash before values": {Policy{Objective: "loss"}, bug, []string{"loss"}, nil, []string{"size"}, succeeded, sweeps.TrialFailed},
 		"a transient error":     {Policy{Objective: "loss"}, refusedError, []string{"loss"}, nil, nil, succeeded, sweeps.TrialFailed},
 		"retries":               {Policy{Objective: "loss", Retries: 1, SkipsSecondChances: true}, bug, []string{"loss"}, nil, nil, succeeded, sweeps.TrialFailed},
+		"retries and a refusal": {Policy{Objective: "loss", Retries: 1, SkipsSecondChances: true}, bug, []string{"loss"}, []string{"loss"}, nil, exitWith("it exists"), sweeps.TrialFailed},
 		"a stopped retry":       {Policy{Objective: "loss"}, bug, []string{"loss"}, []string{"loss"}, nil, stopped, sweeps.TrialFailed},
 		"a measured objective":  {Policy{Objective: "duration_s"}, bug, []string{"duration_s"}, []string{"acc"}, []string{"duration_s"}, succeeded, sweeps.TrialFailed},
 		"a result":              {Policy{Objective: "loss"}, bug, []string{"loss"}, []string{"loss"}, []string{"loss"}, succeeded, sweeps.TrialFinished},

@@ -49,6 +49,7 @@ func (fs *Files) scheduleCrashCopies(trials []*sweeps.Trial) {
 }
 
 // removeCrashCopies removes the copies that were made before the retries of a trial, if it now has a result. They would escape the retention rule.
+// The copy of a file that the result lacks stays.
 func (fs *Files) removeCrashCopies(t *sweeps.Trial) error {
 	sw, err := fs.store.Sweep(string(t.Sweep))
 	if err != nil {
@@ -59,9 +60,15 @@ func (fs *Files) removeCrashCopies(t *sweeps.Trial) error {
 		return err
 	}
 	artifacts, err := fs.Artifacts.List(t.Sweep)
+	artifacts = slices.DeleteFunc(artifacts, func(a sweeps.Artifact) bool { return a.Ref.Index != t.Index })
+	inResult := map[string]bool{}
+	for _, a := range artifacts {
+		inResult[a.Name] = !t.StartedOverSince(a.Ref.Attempt)
+	}
 	for _, attempt := range t.SupersededCrashes(file.Spec.Objective.Name) {
 		for _, a := range artifacts {
-			if a.Ref.Index == t.Index && strings.HasPrefix(a.Name, sweeps.ReplacedDir(attempt)) {
+			name, isCopy := strings.CutPrefix(a.Name, sweeps.ReplacedDir(attempt))
+			if isCopy && (inResult[name] || a.IsReplacedModel() && t.ResumePoint() >= 0) {
 				err = errors.Join(err, fs.cfg.Artifacts.Forget(a))
 			}
 		}

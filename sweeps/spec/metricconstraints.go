@@ -133,7 +133,7 @@ func parseQuantity(metric, text string) (float64, error) {
 		hint = "write a duration such as 90s, 2h or 1h30m"
 	case sweeps.IsMeasurable(metric):
 		if size, err := bytesize.Parse(text); err == nil {
-			return float64(size) / (1 << 30), nil
+			return strconv.ParseFloat(fmt.Sprintf("%.4g", float64(size)/(1<<30)), 64) // results show the bound
 		}
 		hint = "write a size such as 8GiB or 512MB"
 	}

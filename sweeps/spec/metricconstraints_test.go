@@ -57,7 +57,7 @@ func TestConstraintsOnTimeAndMemoryTakeUnits(t *testing.T) {
 		"duration_s <= 1e3":               {Metric: "duration_s", Bound: 1000},
 		"system.memory.max <= 8GiB":       {Metric: "system.memory.max", Bound: 8},
 		"system.memory.max <= 8":          {Metric: "system.memory.max", Bound: 8},
-		"system.memory.max < 4GB":         {Metric: "system.memory.max", Strict: true, Bound: 4e9 / (1 << 30)},
+		"system.memory.max < 4GB":         {Metric: "system.memory.max", Strict: true, Bound: 3.725},
 		"system.gpu_memory.max <= 512 Mi": {Metric: "system.gpu_memory.max", Bound: 0.5},
 	} {
 		for _, key := range []string{"constraints", "metric_constraints"} {

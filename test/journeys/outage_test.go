@@ -67,5 +67,5 @@ func TestASearchKeepsItsRealFailures(t *testing.T) {
 
 	laptop.start("swath run sweep.yaml --slots 1").Wait().WantStdout(t, "18 finished", "2 failed", "best trial: ")
 	laptop.ok("swath results lr-search --columns index,state,error --format csv").
-		WantStdout(t, "\n1,failed,exit code 1: KeyError: 'test' (in attempt 1", "\n2,failed,", "came again after another trial had finished")
+		WantStdout(t, "\n1,failed,exit code 1: KeyError: 'test' (in attempt 1", "\n2,failed,", "this error recurs")
 }

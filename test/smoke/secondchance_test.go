@@ -71,6 +71,42 @@ func TestARetryThatDoesNothingKeepsTheCrashAndItsModel(t *testing.T) {
 	}
 }
 
+func TestARetryThatPrintsItsOldLogKeepsTheCrash(t *testing.T) {
+	t.Parallel()
+	done := filepath.Join(t.TempDir(), "done")
+	swath := runCrashingGrid(t, `
+  test -e `+done+`$SWATH_INDEX || echo loss=0.9
+  touch `+done+`$SWATH_INDEX
+  echo loss=0.$((5 - SWATH_INDEX))
+  test $SWATH_INDEX.$SWATH_ATTEMPT != 1.1 || { echo "KeyError: test" >&2; exit 1; }
+`)
+	swath("results", "s", "--columns", "index,state,attempts,loss,error", "--format", "csv").WantStdout(t, "1,failed,2,0.4,", "only repeated the last value")
+}
+
+func TestASuccessfulSecondChanceKeepsTheFilesThatItDidNotSaveAgain(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	file := harness.WriteTempFile(t, "s.yaml", `name: s
+method: grid
+metric: {name: loss}
+parameters: {x: {values: [0, 1]}}
+command:
+- sh
+- -c
+- |
+  echo $SWATH_ATTEMPT > "$SWATH_ARTIFACT_DIR/last.pt"
+  test $SWATH_INDEX.$SWATH_ATTEMPT != 1.1 || { echo best > "$SWATH_ARTIFACT_DIR/best.pt"; exit 1; }
+  echo loss=0.5
+`)
+	harness.RunInProcess(t, "run", file, "--slots", "1", "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "artifacts", "s", "--home", home).WantStdout(t, "best.pt")
+	for name, want := range map[string]string{"best.pt": "best\n", "last.pt": "2\n"} {
+		if text, err := os.ReadFile(filepath.Join(home, "artifacts", "s", "1", name)); string(text) != want {
+			t.Errorf("the worker's %s has %q, want %q; error %v", name, text, want, err)
+		}
+	}
+}
+
 func TestASuccessfulSecondChanceLeavesNoCopies(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
