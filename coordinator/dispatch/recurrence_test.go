@@ -86,3 +86,14 @@ func TestAnotherCrashIsNoProofOfARecurrence(t *testing.T) {
 		t.Errorf("the trial has %+v after %d attempts", trial.Outcome, trial.Attempt)
 	}
 }
+
+func TestASearchRepeatsNoConfigurationThatItHasProposedAgain(t *testing.T) {
+	t.Parallel()
+	l := newOneGPULab(t).failWhen(sharedMemoryError, isAmong(1, 2))
+	values := []float64{1, 2, 2, 3, 4, 5}
+	l.propose = func() sweeps.Params { return sweeps.Params{"x": values[l.sweeps["s"].Next]} }
+	l.submit("s", "", len(values), Policy{Searches: true}).advanceUntil(func(sw *sweeps.Sweep) bool { return sw.Next == 6 })
+	if first, second := l.trial(1), l.trial(2); first.Attempt != 1 || second.Attempt != 2 || second.FailedTransiently() {
+		t.Errorf("the twins have %d and %d attempts, and the second has %+v", first.Attempt, second.Attempt, second.Outcome)
+	}
+}

@@ -37,17 +37,16 @@ func (sw *sweep) judgeRetry(t *sweeps.Trial, out sweeps.Outcome, metrics map[str
 		out.Message = describeRetriedCrash(earlier, endOfRetry)
 	}
 	hasOtherError := out.Class.UsesRetry() && !out.OK() && sw.errorKindOf(out) != sw.errorKindOf(earlier.Outcome)
-	// With retries, a script may crash in mid-training, and then exit at once because its directory exists.
-	refusesRetry := hasOtherError && t.Charged > 0 && earlier.Attempt == t.Attempt-1 && len(metrics) == 0 && len(t.Metrics) > 0
+	isAutomatic := (t.Charged > 0 || sw.isRetriedCrash(t)) && earlier.Attempt == t.Attempt-1
+	failedAtOnce := len(metrics) == 0 && len(t.Metrics) > 0
 	switch {
 	case out.OK() && earlier.Attempt < t.Attempt && sw.lacksResult(t, metrics):
 		keepCrash("reported no result")
 		metrics = t.Metrics
-	case !sw.isRetriedCrash(t) && !refusesRetry: // the user has asked for this attempt, so its outcome counts
+	case isAutomatic && hasOtherError && failedAtOnce: // the script may refuse to overwrite its directory
+		out.Message = describeRetriedCrash(earlier, "failed with: "+out.Describe())
+	case !sw.isRetriedCrash(t): // the user has asked for this attempt, so its outcome counts
 		return out, metrics
-	case out.OK() && sw.repeatsLastValue(t, metrics):
-		keepCrash("only repeated the last value")
-		metrics = t.Metrics
 	case out.Class == sweeps.ClassStopped && sw.lacksResult(t, metrics):
 		out.Class = sweeps.ClassCancelled // which restores the error
 	case earlier.Outcome.LooksTransient(): // it says nothing about the trial
@@ -71,13 +70,6 @@ func (sw *sweep) lacksResult(t *sweeps.Trial, metrics map[string]sweeps.Summary)
 	}
 	isKnown := t.Metrics[objective].Count > 0 || sw.MetricSource.Metric == objective
 	return isKnown && metrics[objective].Count == 0
-}
-
-// repeatsLastValue reports whether a retry has fewer values of the objective than the crashed attempt, and ends with the same one, as a
-// script does that prints the log of an earlier run.
-func (sw *sweep) repeatsLastValue(t *sweeps.Trial, metrics map[string]sweeps.Summary) bool {
-	before, now := t.Metrics[sw.policy.Objective], metrics[sw.policy.Objective]
-	return now.Count < before.Count && now.Last == before.Last && now.LastStep <= before.LastStep
 }
 
 func hasScriptMetrics(metrics map[string]sweeps.Summary) bool {

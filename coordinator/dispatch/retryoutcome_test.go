@@ -40,16 +40,17 @@ func TestARetryWithoutAResultKeepsTheCrash(t *testing.T) {
 		endOfRetry            sweeps.Outcome
 		want                  sweeps.TrialState
 	}{
-		"a second chance":       {Policy{Objective: "loss"}, bug, []string{"loss"}, []string{"loss"}, nil, succeeded, sweeps.TrialFailed},
-		"a crash before values": {Policy{Objective: "loss"}, bug, []string{"loss"}, nil, []string{"size"}, succeeded, sweeps.TrialFailed},
-		"a transient error":     {Policy{Objective: "loss"}, refusedError, []string{"loss"}, nil, nil, succeeded, sweeps.TrialFailed},
-		"retries":               {Policy{Objective: "loss", Retries: 1, SkipsSecondChances: true}, bug, []string{"loss"}, nil, nil, succeeded, sweeps.TrialFailed},
-		"retries and a refusal": {Policy{Objective: "loss", Retries: 1, SkipsSecondChances: true}, bug, []string{"loss"}, []string{"loss"}, nil, exitWith("it exists"), sweeps.TrialFailed},
-		"a stopped retry":       {Policy{Objective: "loss"}, bug, []string{"loss"}, []string{"loss"}, nil, stopped, sweeps.TrialFailed},
-		"a measured objective":  {Policy{Objective: "duration_s"}, bug, []string{"duration_s"}, []string{"acc"}, []string{"duration_s"}, succeeded, sweeps.TrialFailed},
-		"a result":              {Policy{Objective: "loss"}, bug, []string{"loss"}, []string{"loss"}, []string{"loss"}, succeeded, sweeps.TrialFinished},
-		"a misspelled name":     {Policy{Objective: "los"}, bug, nil, nil, nil, succeeded, sweeps.TrialFinished},
-		"no objective":          {Policy{}, bug, nil, nil, nil, succeeded, sweeps.TrialFinished},
+		"a second chance":                 {Policy{Objective: "loss"}, bug, []string{"loss"}, []string{"loss"}, nil, succeeded, sweeps.TrialFailed},
+		"a crash before values":           {Policy{Objective: "loss"}, bug, []string{"loss"}, nil, []string{"size"}, succeeded, sweeps.TrialFailed},
+		"a transient error":               {Policy{Objective: "loss"}, refusedError, []string{"loss"}, nil, nil, succeeded, sweeps.TrialFailed},
+		"retries":                         {Policy{Objective: "loss", Retries: 1, SkipsSecondChances: true}, bug, []string{"loss"}, nil, nil, succeeded, sweeps.TrialFailed},
+		"retries and a refusal":           {Policy{Objective: "loss", Retries: 1, SkipsSecondChances: true}, bug, []string{"loss"}, []string{"loss"}, nil, exitWith("it exists"), sweeps.TrialFailed},
+		"a transient error and a refusal": {Policy{Objective: "loss"}, refusedError, []string{"loss"}, []string{"loss"}, nil, exitWith("it exists"), sweeps.TrialFailed},
+		"a stopped retry":                 {Policy{Objective: "loss"}, bug, []string{"loss"}, []string{"loss"}, nil, stopped, sweeps.TrialFailed},
+		"a measured objective":            {Policy{Objective: "duration_s"}, bug, []string{"duration_s"}, []string{"acc"}, []string{"duration_s"}, succeeded, sweeps.TrialFailed},
+		"a result":                        {Policy{Objective: "loss"}, bug, []string{"loss"}, []string{"loss"}, []string{"loss"}, succeeded, sweeps.TrialFinished},
+		"a misspelled name":               {Policy{Objective: "los"}, bug, nil, nil, nil, succeeded, sweeps.TrialFinished},
+		"no objective":                    {Policy{}, bug, nil, nil, nil, succeeded, sweeps.TrialFinished},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newOneGPULab(t).submit("s", "", 2, c.policy).endRunning(succeeded, c.other...).endRunning(exitWith(c.message), c.crashed...)

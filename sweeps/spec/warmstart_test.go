@@ -164,7 +164,6 @@ func TestEstimatesAreShiftedToTheResults(t *testing.T) {
 }
 
 func TestTransientFailuresAreMissingResults(t *testing.T) {
-	const withRetries, refining = refining, refining + "retries: 0\n"
 	rateLimit := sweeps.Outcome{Class: sweeps.ClassExit, Message: "exit code 1: RateLimitError: Error code: 429"}
 	finished := func(trials []*sweeps.Trial) (list []string) {
 		for _, t := range trials {
@@ -190,9 +189,6 @@ func TestTransientFailuresAreMissingResults(t *testing.T) {
 		}
 	}
 	always := func(sweeps.PlannedTrial) sweeps.Outcome { return rateLimit }
-	if n := len(searchOn(t, mustRead(t, withRetries), nil, nil, 99, always)); n != 15 {
-		t.Errorf("15 configurations whose trials are retried got %d trials, want one each", n)
-	}
 	if n := len(searchOn(t, mustRead(t, refining), nil, nil, 99, always)); n != 30 {
 		t.Errorf("15 configurations that always fail got %d trials, want two each", n)
 	}

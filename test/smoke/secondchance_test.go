@@ -71,18 +71,6 @@ func TestARetryThatDoesNothingKeepsTheCrashAndItsModel(t *testing.T) {
 	}
 }
 
-func TestARetryThatPrintsItsOldLogKeepsTheCrash(t *testing.T) {
-	t.Parallel()
-	done := filepath.Join(t.TempDir(), "done")
-	swath := runCrashingGrid(t, `
-  test -e `+done+`$SWATH_INDEX || echo loss=0.9
-  touch `+done+`$SWATH_INDEX
-  echo loss=0.$((5 - SWATH_INDEX))
-  test $SWATH_INDEX.$SWATH_ATTEMPT != 1.1 || { echo "KeyError: test" >&2; exit 1; }
-`)
-	swath("results", "s", "--columns", "index,state,attempts,loss,error", "--format", "csv").WantStdout(t, "1,failed,2,0.4,", "only repeated the last value")
-}
-
 func TestASuccessfulSecondChanceKeepsTheFilesThatItDidNotSaveAgain(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
