@@ -81,7 +81,7 @@ func archiveReplacedArtifacts(root, sweep string, ref sweeps.AttemptRef, replace
 }
 
 // restoreReplacedArtifacts undoes archiveReplacedArtifacts after a crash, so that the retry's files replace those of the same name. The others must
-// stay: a script that resumes by itself may have saved its best model before the crash.
+// stay: a script that resumes from its own directory may have saved its best model before the crash.
 func restoreReplacedArtifacts(root, sweep string, ref sweeps.AttemptRef, replaced int) error {
 	dir := keptArtifactsDir(root, sweep, ref)
 	archive := filepath.Join(dir, sweeps.ReplacedDir(replaced))

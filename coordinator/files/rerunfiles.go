@@ -68,7 +68,8 @@ func (fs *Files) removeCrashCopies(t *sweeps.Trial) error {
 	for _, attempt := range t.SupersededCrashes(file.Spec.Objective.Name) {
 		for _, a := range artifacts {
 			name, isCopy := strings.CutPrefix(a.Name, sweeps.ReplacedDir(attempt))
-			if isCopy && (inResult[name] || a.IsReplacedModel() && t.ResumePoint() >= 0) {
+			isSupersededModel := a.IsReplacedModel() && t.ResumePoint() >= 0
+			if isCopy && (inResult[name] || isSupersededModel) {
 				err = errors.Join(err, fs.cfg.Artifacts.Forget(a))
 			}
 		}
