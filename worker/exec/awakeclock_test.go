@@ -31,14 +31,14 @@ func TestOnlyASuspensionStopsTheClock(t *testing.T) {
 }
 
 func TestSuspensionsCountUpToATime(t *testing.T) {
-	at := func(minute time.Duration) time.Time { return time.Unix(0, 0).Add(minute * time.Minute) }
+	at := func(minute int64) time.Time { return time.Unix(60*minute, 0) }
 	list := Suspensions{{at(10), 5 * time.Minute}, {at(20), 30 * time.Minute}}
-	for end, want := range map[time.Duration]time.Duration{9: 0, 12: 2, 18: 5, 60: 35} {
-		if got := list.TotalUntil(at(end)); got != want*time.Minute {
+	for end, want := range map[int64]int64{9: 0, 12: 2, 18: 5, 60: 35} {
+		if got := list.TotalUntil(at(end)); got != time.Duration(want)*time.Minute {
 			t.Errorf("until minute %d: %s, want %d minutes", end, got, want)
 		}
 	}
-	for deadline, want := range map[time.Duration]time.Duration{9: 9, 12: 17, 16: 51} {
+	for deadline, want := range map[int64]int64{9: 9, 12: 17, 16: 51} {
 		if got := list.Postpone(at(deadline)); !got.Equal(at(want)) {
 			t.Errorf("the deadline at minute %d moves by %s, want minute %d", deadline, got.Sub(at(deadline)), want)
 		}
