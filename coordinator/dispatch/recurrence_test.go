@@ -97,3 +97,30 @@ func TestASearchRepeatsNoConfigurationThatItHasProposedAgain(t *testing.T) {
 		t.Errorf("the twins have %d and %d attempts, and the second has %+v", first.Attempt, second.Attempt, second.Outcome)
 	}
 }
+
+// A search proposes configurations again during an outage. They all get their retry, even if the outage returns first.
+func TestTwinsFinishAfterAnOutageThatReturns(t *testing.T) {
+	t.Parallel()
+	for _, restarts := range []bool{false, true} {
+		for twin := int64(9); twin <= 16; twin++ {
+			l, firstFailing := newOneGPULab(t), int64(4)
+			l.failWhen(refusedError, func(s Start) bool { return s.Ref.Index >= firstFailing })
+			l.propose = func() sweeps.Params {
+				if next := l.sweeps["s"].Next; next != twin {
+					return sweeps.Params{"x": next}
+				}
+				return sweeps.Params{"x": int64(8)}
+			}
+			l.submit("s", "", 20, Policy{Searches: true}).advanceUntil(isWaiting)
+			firstFailing = 8
+			l.advanceUntil(func(sw *sweeps.Sweep) bool { return sw.Finished == 8 && isWaiting(sw) })
+			if restarts {
+				l.restartCoordinator()
+			}
+			firstFailing = 20
+			if sw := l.advance().sweeps["s"]; sw.Finished != 20 {
+				t.Errorf("with trial %d as the twin of 8, and %v for a restart, the sweep has %+v", twin, restarts, sw.Counts)
+			}
+		}
+	}
+}
