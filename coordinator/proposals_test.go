@@ -2,6 +2,7 @@ package coordinator_test
 
 import (
 	"testing"
+	"testing/synctest"
 
 	"swath/sweeps"
 )
@@ -16,6 +17,7 @@ func TestAProposalKnowsTheValuesOfARunningTrial(t *testing.T) {
 			m := w.connect("a", 2)
 			m.points(at("s", 0, 1), 0, runningLoss)
 			for i := int64(1); i < 8; i++ {
+				synctest.Wait() // or a proposal that is computed ahead may see the values of this trial
 				m.run(at("s", i, 1), sweeps.ClassOK, 9, 8, 7, float64(i%3))
 			}
 			must(w.T, w.Trials("s", func(t *sweeps.Trial) bool { proposals += string(t.Params.JSON()); return t.Index < 7 }))
