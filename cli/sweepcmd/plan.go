@@ -86,6 +86,10 @@ func (a *commands) plan(ctx context.Context, file string, opt planOptions) error
 		return err
 	}
 	a.warnOfErrors(f.Spec.SubmitErrors)
+	if opt.strict && len(f.Mistakes()) > 0 {
+		return f.Mistakes()
+	}
+	a.warnOfErrors(f.Mistakes())
 	if err := f.Spec.CheckGoal(); err != nil {
 		return err
 	}

@@ -123,6 +123,8 @@ func (a *commands) run(ctx context.Context, file string, opt runOptions) error {
 			target, err := a.local.ChooseTarget(ctx, cl, request, f)
 			if err == nil && !target.Resumed {
 				err = f.CheckNewSweep(opt.file.NoCheck)
+			} else if err == nil {
+				a.warnOfErrors(f.Mistakes())
 			}
 			return target, err
 		},

@@ -18,14 +18,15 @@ import (
 	"swath/worker/code"
 )
 
-// This file finds mistakes that show only if the sweep file is compared with the program that it runs. They are warnings, because the source of a
-// program does not tell all.
+// This file finds mistakes that show only if the sweep file is compared with the program that it runs. Most are warnings, because the source of a
+// program does not tell all; mistakes.go has the exceptions.
 
 // lintWarning is a warning about a sweep file. It is severe if trials would fail, or be identical.
 type lintWarning struct {
 	*spec.FileError
-	isSevere bool
-	hint     string // the fix, if the message does not have it
+	isSevere  bool
+	isMistake bool   // the source proves it
+	hint      string // the fix, if the message does not have it
 }
 
 // withHint returns the warning with its hint on a line of its own.
@@ -64,6 +65,8 @@ func (f *File) lintParameters(assigned ...string) (warnings []lintWarning) {
 		warnings = append(warnings, lintWarning{FileError: f.Spec.ErrorAt(name, format, args...), isSevere: severe})
 	}
 
+	markAsMistakeIf := func(isProven bool) { warnings[len(warnings)-1].isMistake = isProven }
+
 	warnings = append(f.lintJoinedOptions(task, program), f.lintLiteralReferences(task, program, values)...)
 	if program.IsHydraMultirun(task, code.ScriptPath(task), params, code.FileReaderIn(f.WorkDir)) {
 		warn(true, "parameters", "%s", sweeps.BreakMessageIntoLines(command.MultirunWarning))
@@ -89,6 +92,7 @@ func (f *File) lintParameters(assigned ...string) (warnings []lintWarning) {
 	}
 	if unread, advice := invocation.UnreadParams(mustArrive); unread != nil && command.PassesParamsAsArguments(task) {
 		warn(f.variesAny(unread), unread[0], "%s seems not to read %s\nhint: %s", programName, strings.Join(unread, ", "), cmp.Or(settingsHint(unread...), advice))
+		markAsMistakeIf(slices.ContainsFunc(unread, f.isVariedInVain))
 		return warnings
 	}
 	if unpassed, advice := f.unpassedParameters(task, params, delivery.NotInFiles, assigned); unpassed != nil {
@@ -97,6 +101,7 @@ func (f *File) lintParameters(assigned ...string) (warnings []lintWarning) {
 			effect = "trials differ only by chance"
 		}
 		warn(true, unpassed[0], "the command passes %s to no program, so %s\nhint: %s", strings.Join(unpassed, ", "), effect, cmp.Or(settingsHint(unpassed...), advice))
+		markAsMistakeIf(program.IsFullyKnown() && slices.ContainsFunc(unpassed, f.mustReachScript))
 		return warnings
 	}
 	if file := command.CopiedConfig(task.Command, params); file.Path != "" {
@@ -110,6 +115,7 @@ func (f *File) lintParameters(assigned ...string) (warnings []lintWarning) {
 	lacking := parametersWithoutOption(program, task, params, mustArrive)
 	for _, name := range lacking {
 		warn(true, name, "%s has no option for %s\nhint: %s", programName, name, cmp.Or(settingsHint(name), program.UnknownOptionHint(name)))
+		markAsMistakeIf(f.isVariedInVain(name))
 	}
 	if needed := invocation.MissingRequiredOptions(names); needed != nil && command.PassesAllParams(task) {
 		warn(true, "parameters", "%s does not run without %s\nhint: add it to `parameters`", programName, strings.Join(needed, ", "))

@@ -133,7 +133,7 @@ func (s *Server) handlePlan(w http.ResponseWriter, r *http.Request, c *coordinat
 		err = cmp.Or(prepareErr, error(file.SubmitErrors)) // a command line that could not be rewritten has both
 	}
 	if err == nil {
-		err = file.CheckGoal()
+		err = file.CheckNew()
 	}
 	if err != nil {
 		out.Mistakes = toFileErrors(err)

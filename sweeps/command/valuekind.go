@@ -57,6 +57,12 @@ func (p *Program) TakesList(name string) bool {
 	return o != nil && (o.Arity == Many || o.Arity == Repeated || o.listSeparator != "")
 }
 
+// TakesFloat reports whether an option is declared as a float.
+func (p *Program) TakesFloat(name string) bool {
+	o := p.option(name)
+	return o != nil && !o.isAmbiguous && o.Type == "float"
+}
+
 // HasChoices reports whether an option takes only some listed values.
 func (p *Program) HasChoices(name string) bool {
 	o := p.option(name)

@@ -134,7 +134,10 @@ func (d *decoder) decodeContinuous(p *param, dist Distribution, keys map[string]
 		d.errorf(keys["distribution"].value, "parameter %q: sigma, a, b and q must be greater than 0", name)
 		return
 	}
-	if strings.HasSuffix(string(dist), "log_uniform") {
+	if (dist == "log_uniform" || dist == "q_log_uniform") && areValueBounds(p.lo, p.hi) {
+		d.mistakef(keys["distribution"].value, "%s treats min and max of parameter %q as exponents of e, so its values would lie between %.4g and %.4g; "+
+			"hint: write distribution: %[1]s_values", dist, name, math.Exp(p.lo), math.Exp(p.hi))
+	} else if strings.HasSuffix(string(dist), "log_uniform") {
 		d.warnf(keys["distribution"].value, "%s treats min and max of parameter %q as exponents of e; hint: if they are the bounds of the value itself, use %s_values", dist, name, dist)
 	}
 	p.dist, p.kind = dist, kindFloat

@@ -20,6 +20,9 @@ func messagesOf(t *testing.T, source string) string {
 	for _, w := range s.Warnings {
 		lines = append(lines, w.Error())
 	}
+	for _, mistake := range s.Mistakes {
+		lines = append(lines, mistake.Error())
+	}
 	return strings.Join(lines, "\n")
 }
 

@@ -66,7 +66,7 @@ func (d *decoder) decodeMetric(n *yaml.Node, isAdaptive bool) (o sweeps.Objectiv
 				targetValue = &target.f
 			}
 			if !isAdaptive {
-				d.downgradeToWarnings(mistakes, "the sweep has no target: ")
+				d.downgradeToMistakes(mistakes, "the sweep has no target: ")
 			}
 		case "expr", "last", "mean": // see decodeObjectiveRule
 		case "pattern":
@@ -84,7 +84,9 @@ func (d *decoder) decodeMetric(n *yaml.Node, isAdaptive bool) (o sweeps.Objectiv
 				continue
 			}
 			d.reportUnknownKey(e, "metric", metricKeys)
-			if !isAdaptive {
+			if !isAdaptive && valueOf(entries, near) == nil {
+				d.downgradeToMistakes(mistakes, "")
+			} else if !isAdaptive {
 				d.downgradeToWarnings(mistakes, "")
 			}
 		}

@@ -162,8 +162,8 @@ func (d *decoder) addMetricConstraints(s *Spec, at position, list sweeps.MetricC
 	}
 }
 
-// decodeMetricConstraints decodes W&B's metric constraints, such as "latency <= 100". W&B runs a sweep whatever they are, so mistakes
-// are only warnings, except a wrong unit of a measured metric.
+// decodeMetricConstraints decodes W&B's metric constraints, such as "latency <= 100". W&B runs a sweep whatever they are, so a
+// stored sweep may have one that cannot be read.
 func (d *decoder) decodeMetricConstraints(s *Spec, n *yaml.Node) {
 	for _, item := range itemsOf(n) {
 		mistakes := len(d.errs)
@@ -182,12 +182,13 @@ func (d *decoder) decodeMetricConstraints(s *Spec, n *yaml.Node) {
 			d.errorf(item, "%q does not compare a metric with a number, as in latency <= 100", shorten(text))
 		case err == nil:
 			d.addMetricConstraints(s, positionOf(item), sweeps.MetricConstraints{l})
-		case sweeps.IsMeasurable(l.Metric): // W&B has no such metric, so its files are not refused
-			d.submitErrorf(item, "constraint %q %v", shorten(text), err)
+			if strings.HasSuffix(l.Metric, "=") { // a stored sweep has taken the sign for a part of the name
+				d.mistakef(item, "%q has no valid comparison; hint: write <= or >=", shorten(text))
+			}
 		default:
 			d.errorf(item, "%q %v", shorten(text), err)
 		}
-		d.downgradeToWarnings(mistakes, "the constraint has no effect: ")
+		d.downgradeToMistakes(mistakes, "the constraint has no effect: ")
 	}
 }
 

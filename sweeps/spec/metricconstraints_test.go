@@ -96,7 +96,7 @@ func TestMistakesInConstraintsOnMeasuredMetrics(t *testing.T) {
 		"constraints: [duration_s <= 0]":                "no result can satisfy duration_s <= 0",
 	} {
 		s, err := Parse([]byte(limited+more), "a.yaml") // a stored sweep may have them
-		if err != nil || len(s.Warnings)+len(s.SubmitErrors) != 1 || !strings.Contains(fmt.Sprint(s.Warnings, s.SubmitErrors), want) {
+		if err != nil || len(s.Warnings)+len(s.SubmitErrors)+len(s.Mistakes) != 1 || !strings.Contains(fmt.Sprint(s.Warnings, s.SubmitErrors, s.Mistakes), want) {
 			t.Errorf("%s gives %v and %v, want %q", more, s, err, want)
 		}
 	}
@@ -122,11 +122,11 @@ func TestLimitMistakes(t *testing.T) {
 	if _, _, err := Read([]byte(target), "a.yaml"); err == nil || !strings.Contains(err.Error(), "a trial that reaches the target, acc 0.9, violates the constraint acc <= 0.8") {
 		t.Errorf("a limit against the target: %v", err)
 	}
-	// W&B runs these files, whatever their limits are.
+	// A stored sweep may have these, because W&B runs a file whatever its limits are.
 	for _, more := range []string{"latency", "latency <= fast", "latency <= 10%", "[acc <= 1, acc > 2]", "{a: b}"} {
 		s, _, err := Read([]byte(limited+"metric_constraints: "+more+"\n"), "a.yaml")
-		if err != nil || len(s.Warnings) != 1 || !strings.Contains(s.Warnings[0].Message, "no effect") {
-			t.Errorf("metric_constraints: %s: %v, warnings %v", more, err, s.Warnings)
+		if err != nil || len(s.Mistakes) != 1 || !strings.Contains(s.Mistakes[0].Message, "no effect") {
+			t.Errorf("metric_constraints: %s: %v, mistakes %v", more, err, s.Mistakes)
 		}
 	}
 	s, _, err := Read([]byte(strings.Replace(limited, "metric: {name: acc, goal: maximize}\n", "", 1)+"constraints: [metrics.x < 1]\n"), "a.yaml")

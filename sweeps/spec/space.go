@@ -59,14 +59,15 @@ type param struct {
 	includeValues []any        // values that include adds
 	excludeValues []paramValue // values that exclude gives a computed or quantized parameter
 
-	lo, hi       float64 // bounds of uniform and log_uniform_values
-	intLo, intHi int64   // bounds of int_uniform
-	expr         *expression
-	when         *expression // the condition under which it exists; nil for always
-	kind         valueKind
-	rungs        int    // for the budget's parameter: how many values it has; other code sees a constant
-	boundsInFile string // for display; empty for values that are listed
-	hasLogStep   bool   // the values come from a step that multiplies
+	lo, hi          float64 // bounds of uniform and log_uniform_values
+	intLo, intHi    int64   // bounds of int_uniform
+	expr            *expression
+	when            *expression // the condition under which it exists; nil for always
+	kind            valueKind
+	rungs           int    // for the budget's parameter: how many values it has; other code sees a constant
+	boundsInFile    string // for display; empty for values that are listed
+	mayMeanFraction bool   // see [ParameterInfo]
+	hasLogStep      bool   // the values come from a step that multiplies
 
 	mu, sigma, a, b         float64   // parameters of the distributions that have them
 	q                       number    // for a distribution with rounding: values are multiples of it
@@ -181,6 +182,8 @@ type ParameterInfo struct {
 	When string // the condition under which it exists; empty for always
 	// Text is the values, the bounds or the expression: "4, 8, 16", "0.1 to 0.5".
 	Text string
+	// MayMeanFraction says that its range is 0 to 1, and has only these two values because the bounds lack a decimal point.
+	MayMeanFraction bool
 }
 
 // PossibleInputFiles returns the values that may name files which trials read. If all trials get the name of one JSON file, they more likely write it.
@@ -203,7 +206,7 @@ func (s *Space) Parameters() []ParameterInfo {
 		if p.zipMembers != nil {
 			continue
 		}
-		info := ParameterInfo{Name: p.name(), Distribution: p.dist, Size: p.gridSize()}
+		info := ParameterInfo{Name: p.name(), Distribution: p.dist, Size: p.gridSize(), MayMeanFraction: p.mayMeanFraction}
 		if p.when != nil {
 			info.When = p.when.source
 		}

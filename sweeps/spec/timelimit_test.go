@@ -49,13 +49,13 @@ func TestBadTimeLimits(t *testing.T) {
 	}
 }
 
-// Released versions ran such W&B files with a warning, and refused other files.
+// A stored sweep may have such a W&B file, but no other file with these limits.
 func TestTimeLimitOfAnotherProgram(t *testing.T) {
 	const hint = "hint: write time_limit: {soft: 10h, hard: 12h}"
 	for _, value := range []string{"{}", "{hours: 2}", "[10h, 12h]"} {
 		file := []byte(limitedGrid + value)
-		if s := parseTimeLimit(t, file); s.FirstTimeLimit() != 0 || !strings.Contains(fmt.Sprint(s.Warnings), hint) {
-			t.Errorf("%s gives the limit %s, and the warnings %v", value, s.FirstTimeLimit(), s.Warnings)
+		if s := parseTimeLimit(t, file); s.FirstTimeLimit() != 0 || !strings.Contains(fmt.Sprint(s.Mistakes), hint) {
+			t.Errorf("%s gives the limit %s, and the mistakes %v", value, s.FirstTimeLimit(), s.Mistakes)
 		}
 		if source, err := WithTimeLimit(file, "3h"); err != nil || parseTimeLimit(t, source).TimeLimit != 3*time.Hour {
 			t.Errorf("--time-limit turns %s into %s, with the error %v", value, source, err)

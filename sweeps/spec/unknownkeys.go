@@ -12,7 +12,7 @@ import (
 
 // This file decides which top-level keys of a sweep file take effect, and reports the others. The rules depend on the file:
 //
-//   - In a valid W&B file, an unknown key is only a warning, as it is in W&B.
+//   - In a valid W&B file, an unknown key is only a warning, as it is in W&B. A sure misspelling and an ignored limit are mistakes (mistakes.go).
 //   - Any other file was written for swath. There, a misspelled key is an error, because ignoring it would run a different sweep.
 
 // wandbKeys are the keys that both W&B and swath read.
@@ -31,7 +31,7 @@ var (
 	programKeys = []string{"trainer", "program", "command"}
 	// requiredKeys are the keys that a sweep cannot do without, so a synonym in place of one is an error.
 	requiredKeys = append([]string{"method", "parameters"}, programKeys...)
-	// lenientKeys are newer than some files that have a similar key, so a misspelling of one is only a warning.
+	// lenientKeys are newer than some files that have a similar key, so a misspelling of one is no error.
 	lenientKeys = []string{"labels", "outputs", "resume", "settings"}
 )
 
@@ -87,7 +87,9 @@ func (c *keyChecker) acceptSwathKey(e entry) bool {
 	case mayBeForeign && e.key == "trainer":
 		c.warnf(e.at, "trainer has no effect, because program or command specifies what runs")
 	case mayBeForeign && e.key == "time_limit" && e.value.Kind != yaml.ScalarNode && !hasSoftOrHardKey(e.value):
-		c.warnf(e.at, "time_limit has no effect: %s", timeLimitUsage)
+		c.mistakef(e.at, "time_limit has no effect: %s", timeLimitUsage)
+	case mayBeForeign && slices.Contains(limitKeys, e.key) && !keyAccepts(e.key, e.value):
+		c.mistakef(e.at, "%s has no effect, because it cannot be %s; hint: write one value, or remove the key", e.key, describeNode(e.value))
 	case mayBeForeign && !keyAccepts(e.key, e.value):
 		c.warnf(e.at, "%s has no effect, because it cannot be %s", e.key, describeNode(e.value))
 	default:
@@ -141,11 +143,14 @@ func (c *keyChecker) suggestIntendedKey(e entry) {
 	replacesProgram := slices.Contains(programKeys, intended) && !c.hasKey(programKeys...)
 	replacesRequiredKey := slices.Contains(requiredKeys, intended) && !c.hasKey(intended)
 	isOptionalSynonym := keySynonyms[e.key] != "" && !replacesRequiredKey
+	isTolerated := c.isWandbFile || isOptionalSynonym || slices.Contains(lenientKeys, intended)
 	switch {
 	case c.isWandbFile && replacesProgram: // the file can be planned, but not run
 		c.submitErrorf(e.at, "%s", message)
 		c.intendedKeys[intended] = true
-	case c.isWandbFile || isOptionalSynonym || slices.Contains(lenientKeys, intended):
+	case isTolerated && (isMisspelling(e.key, intended) || c.isIgnoredLimit(e)) && !c.hasKey(intended):
+		c.mistakef(e.at, "%s", message)
+	case isTolerated:
 		c.warnOfKey(e, "%s", message)
 	default:
 		c.errorf(e.at, "%s", message)

@@ -70,6 +70,9 @@ func TestOddFilesOfWandb(t *testing.T) {
 		if p.Size() != 2 || len(s.SubmitErrors) > 0 {
 			t.Errorf("%s: %d points, refused: %v", c.name, p.Size(), s.SubmitErrors)
 		}
+		for _, mistake := range s.Mistakes { // a stored sweep shows them as warnings
+			s.Warnings = append(s.Warnings, *mistake)
+		}
 		switch {
 		case c.warning == "" && len(s.Warnings) > 0:
 			t.Errorf("%s: %v", c.name, s.Warnings)

@@ -39,7 +39,8 @@ type decoder struct {
 	typographyWarnings []*FileError
 	// submitErrors are mistakes that keep a new sweep from running, but the file can still be read.
 	submitErrors []*FileError
-	commandLine  *yaml.Node // the value of command, if it is a valid line
+	mistakes     []*FileError // see mistakes.go
+	commandLine  *yaml.Node   // the value of command, if it is a valid line
 	// keyWarnings are warnings about top-level keys without an effect. They are also shown with errors, which they may
 	// explain.
 	keyWarnings []*FileError
