@@ -59,10 +59,7 @@ func (at *attempt) hiddenInputHint(out sweeps.Outcome) (hint sweeps.Hint) {
 		models = saved
 	}
 	project.IsNewDir = func(dir string) bool { return !fileio.Exists(dir) || at.writeWatcherFor(run.Dir).IsNewDir(dir) }
-	fix := project.OutputsHint(project.EntriesWithout(model, models))
-	if project.StoresVaryingNames(written, at.start.Params) {
-		fix = "move it to a path that `outputs` does not cover, and let the script read it there"
-	}
+	fix := project.RemedyForInput(model, models)
 	return sweeps.Hintf(sweeps.WarnHiddenInput, "outputs hides %s, and the trial saved no such model, so it may be an input that the trial lacked; "+
 		"hint: to let trials see it, %s", filepath.ToSlash(name), fix)
 }
@@ -131,7 +128,7 @@ func (at *attempt) hiddenPathFixes(dir, name string) (fixes []string) {
 	inView, err := os.ReadDir(filepath.Join(at.view.Dir(), name))
 	isAbsent := len(inView) == 0 && (err == nil || os.IsNotExist(err))
 	if isAbsent && slices.ContainsFunc(hidden, func(file string) bool { return fileio.Contains(path, file) }) {
-		fixes = append(fixes, "if the script reads it, "+project.OutputsHint(project.EntriesWithout(path, onlyModels(hidden))))
+		fixes = append(fixes, "if the script reads it, "+project.RemedyForInput(path, onlyModels(hidden)))
 	}
 	return fixes
 }

@@ -159,12 +159,17 @@ func (p Project) storedModels(written []string) []string {
 	return slices.DeleteFunc(slices.Clone(written), func(file string) bool { return !IsModel(file) || !p.Outputs.Covers(p.name(file)) })
 }
 
-// StoresVaryingNames reports whether outputs covers a written model whose name has random letters or the value of a parameter. Narrower entries
-// that are made from that name would miss the models of other trials.
-func (p Project) StoresVaryingNames(written []string, params sweeps.Params) bool {
-	return slices.ContainsFunc(p.storedModels(written), func(model string) bool {
-		return !p.hasName(model) && (!p.hasWordsOf(model) || hasValueOf(params, filepath.Base(model), ""))
-	})
+// hasFixedName reports whether the script, its command or a config file shows a file's name, apart from its numbers. Otherwise the name may have
+// random words or the value of a parameter, and an entry that is made from it would miss the files of other trials.
+func (p Project) hasFixedName(file string) bool {
+	const numberOrField = `(?:[\d._:e-]|\{[^{}]*\}|%[\d.]*[sdfg]|\$\w*|["'] *\+[^+\n]+\+ *["'])+`
+	name := strings.ToValidUTF8(filepath.Base(file), "")
+	parts := number().Split(strings.TrimSuffix(name, filepath.Ext(name)), -1)
+	for i, part := range parts {
+		parts[i] = regexp.QuoteMeta(part)
+	}
+	written := regexp.MustCompile(`["'/= ]` + strings.Join(parts, numberOrField) + `(?:` + regexp.QuoteMeta(filepath.Ext(name)) + `|["'] *\+)`)
+	return written.MatchString(fmt.Sprint(p.source, p.task.Command, p.settings))
 }
 
 // hasWordsOf reports whether the script could compute a file's name from its source, command and settings, unlike a random name.

@@ -201,13 +201,16 @@ func TestPossibleInput(t *testing.T) {
 	}
 }
 
-func TestNamesThatNarrowerEntriesWouldMiss(t *testing.T) {
+func TestNoEntryIsNarrowedToANameThatMayVary(t *testing.T) {
 	t.Parallel()
-	p := newProject(t, "out/base.pt", "save('out/last.pt'); save(f'out/epoch{e}.pt'); choices = ['sgd', 'adam']", "")
+	p := newProject(t, "out/base.pt", "save('out/last.pt'); save(f'out/epoch{e}.pt'); save('out/step' + str(n) + '.pt'); words = ['sgd', 'misty', 'sun']", "")
 	p.Outputs = sweeps.Outputs{"out"}
-	for name, want := range map[string]bool{"out/last.pt": false, "out/epoch3.pt": false, "other/b7e1d04c.pt": false, "out/b7e1d04c.pt": true, "out/sgd.pt": true} {
-		if got := p.StoresVaryingNames([]string{p.absolutePath(name)}, sweeps.Params{"optimizer": "sgd"}); got != want {
-			t.Errorf("%s varies: %t, want %t", name, got, want)
+	for name, want := range map[string]string{
+		"out/last.pt": `["out/last.pt"]`, "out/epoch3.pt": `["out/epoch[0-9]*.pt"]`, "out/step3.pt": `["out/step[0-9]*.pt"]`, "other/b7e1d04c.pt": `"other"`,
+		"out/b7e1d04c.pt": "move it", "out/sgd.pt": "move it", "out/misty-sun-3.pt": "move it", "out/misty-3.pt": "move it", "out/misty-sun-3/last.pt": "move it",
+	} {
+		if got := p.RemedyForInput(p.absolutePath("out/base.pt"), []string{p.absolutePath(name)}); !strings.Contains(got, want) {
+			t.Errorf("%s: %s, want %s", name, got, want)
 		}
 	}
 }

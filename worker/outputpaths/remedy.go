@@ -99,8 +99,34 @@ func (p Project) OutputsHint(entries sweeps.Outputs) string {
 	return sweeps.EntryHint(instruction, "outputs: ["+strings.Join(quoted, ", ")+"]")
 }
 
-// EntriesWithout returns the sweep's entries, changed so that they leave an input visible. They still cover the other files.
-func (p Project) EntriesWithout(input string, files []string) sweeps.Outputs {
+// RemedyForInput returns the fix that lets trials see an input which outputs hides, and keeps the other files private.
+func (p Project) RemedyForInput(input string, files []string) string {
+	entries := p.entriesWithout(input, files)
+	mayMissOthers := func(file string) bool {
+		i := slices.IndexFunc(entries, func(entry string) bool { return sweeps.Outputs{entry}.Covers(p.name(file)) })
+		return i >= 0 && p.Outputs.Covers(p.name(file)) && !p.coversOtherTrials(entries[i], file)
+	}
+	if slices.ContainsFunc(files, mayMissOthers) {
+		return "move it to a path that `outputs` does not cover, and let the script read it there"
+	}
+	return p.OutputsHint(entries)
+}
+
+// coversOtherTrials reports whether an entry that was made from one trial's file surely covers what other trials write in its place.
+func (p Project) coversOtherTrials(entry, file string) bool {
+	names := strings.Split(p.name(file), "/")
+	for i, part := range strings.Split(entry, "/") {
+		wasListed := slices.ContainsFunc(p.Outputs, func(old string) bool { return slices.Contains(strings.Split(old, "/"), part) })
+		coversAllNumbers := part == NumberWildcardPattern(names[i])
+		if part != "*" && !wasListed && !p.hasName(names[i]) && !(coversAllNumbers && p.hasFixedName(names[i])) {
+			return false
+		}
+	}
+	return true
+}
+
+// entriesWithout returns the sweep's entries, changed so that they leave an input visible. They still cover the other files.
+func (p Project) entriesWithout(input string, files []string) sweeps.Outputs {
 	p.Inputs = append(slices.Clip(p.Inputs), input)
 	entries := slices.DeleteFunc(slices.Clone(p.Outputs), func(entry string) bool {
 		return sweeps.Outputs{entry}.Covers(p.name(input)) || sweeps.Outputs{sweeps.LiteralPattern(p.name(input))}.Covers(entry)
