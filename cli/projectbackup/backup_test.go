@@ -99,7 +99,7 @@ func (f *fixture) restoreAll(notes sweeps.Warnings) {
 
 // copies lists the files that have a copy, sorted.
 func (f *fixture) copies(id sweeps.SweepID) (names []string) {
-	root := copyDir(f.backupDir(id), 0)
+	root := file{}.copyDir(f.backupDir(id))
 	_ = filepath.WalkDir(root, func(path string, e fs.DirEntry, err error) error {
 		if err == nil && !e.IsDir() {
 			names = append(names, filepath.ToSlash(path[len(root)+1:]))

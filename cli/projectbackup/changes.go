@@ -94,7 +94,7 @@ func (m *manifest) isRestored(f file) bool {
 	if f.RestoredVersion == (version{}) {
 		return false
 	}
-	info, err := os.Stat(filepath.Join(m.Root, f.Path))
+	info, err := os.Stat(pathIn(m.Root, f.Path))
 	return err == nil && versionOf(info) == f.RestoredVersion
 }
 
@@ -118,7 +118,7 @@ func (m *manifest) pruneAtEnd(dir string, sw *sweeps.Sweep) {
 // wasChangedAfter reports whether a file's last change came after the end of a sweep. Of a deletion, its directory tells only the latest
 // possible time, which counts only if the trials ran elsewhere.
 func (m *manifest) wasChangedAfter(f file, end time.Time) bool {
-	path := filepath.Join(m.Root, f.Path)
+	path := pathIn(m.Root, f.Path)
 	info, err := os.Stat(path)
 	for err != nil && m.Project.RunsInSnapshot && path != m.Root {
 		path = filepath.Dir(path)
@@ -157,7 +157,7 @@ func (m *manifest) prune(dir string) {
 
 // compare reports whether a file still begins with the whole content of its copy, as an unchanged file and an appended log do.
 func (m *manifest) compare(dir string, f file) (current version, isIntact bool) {
-	path := filepath.Join(m.Root, f.Path)
+	path := pathIn(m.Root, f.Path)
 	info, err := os.Stat(path)
 	if err != nil || !info.Mode().IsRegular() || info.Size() < f.Version.Size {
 		return current, false
@@ -210,7 +210,7 @@ func (m *manifest) isNamedByWorker(st *sweeps.SweepStatus, f file) bool {
 
 // withoutModel removes a file from a worker's warning about lost models. Workers know nothing of the backup, and send only text.
 func (m *manifest) withoutModel(warning, workDir string, f file) string {
-	name, _ := filepath.Rel(workDir, filepath.Join(m.Root, f.Path)) // without a name, nothing matches
+	name, _ := filepath.Rel(workDir, pathIn(m.Root, f.Path)) // without a name, nothing matches
 	for _, separator := range []string{": ", ", "} {
 		warning = strings.Replace(warning, separator+strings.ToValidUTF8(filepath.ToSlash(name), "?")+" was ", separator, 1)
 	}

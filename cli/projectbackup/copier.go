@@ -58,7 +58,7 @@ func (s Store) newCopier(ctx context.Context, root string, isActive func(sweeps.
 		}
 		sharesLimit := isActive(other.Sweep) // an abandoned sweep must not take the place of new ones
 		for _, f := range other.Files {
-			key := sharedFile{filepath.Join(other.Root, f.Path), f.Version}
+			key := sharedFile{pathIn(other.Root, f.Path), f.Version}
 			c.shared[key] = f.copyPath(s.backupDir(other.Sweep))
 			if sharesLimit && !isCounted[key] {
 				isCounted[key] = true
@@ -83,7 +83,7 @@ func (c *copier) copyAll(ctx context.Context, m *manifest, candidates []candidat
 	for _, f := range candidates {
 		extension, isCopied := filepath.Ext(f.Path), false
 		hasRoom := len(copies) < maxFiles && countByType[extension] < maxFilesOfType
-		if hasRoom && code.LooksLikeCredentials(filepath.Join(c.root, f.Path)) {
+		if hasRoom && code.LooksLikeCredentials(pathIn(c.root, f.Path)) {
 			m.recordCredentials(f.Path)
 		} else if hasRoom {
 			if isCopied, err = c.copy(ctx, f.file); err != nil {
@@ -105,7 +105,7 @@ func (c *copier) copy(ctx context.Context, f file) (isCopied bool, err error) {
 	if err := ctx.Err(); err != nil {
 		return false, err
 	}
-	from, to := filepath.Join(c.root, f.Path), f.copyPath(c.dir)
+	from, to := pathIn(c.root, f.Path), f.copyPath(c.dir)
 	if other := c.shared[sharedFile{from, f.Version}]; other != "" && placeFile(os.Link, other, to) == nil {
 		return true, nil
 	}

@@ -2,7 +2,6 @@ package projectbackup
 
 import (
 	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -17,11 +16,11 @@ func (m *manifest) recordCredentials(name string) {
 	if m.Credentials == nil {
 		m.Credentials = map[string]string{}
 	}
-	m.Credentials[name] = code.DigestOf(filepath.Join(m.Root, name))
+	m.Credentials[name] = code.DigestOf(pathIn(m.Root, name))
 }
 
 func (m *manifest) hasReplacedCredentials(name string) bool {
-	return m.Credentials[name] != "" && m.Credentials[name] != code.DigestOf(filepath.Join(m.Root, name))
+	return m.Credentials[name] != "" && m.Credentials[name] != code.DigestOf(pathIn(m.Root, name))
 }
 
 // reportCredentials adds a note if skipped files have changed. It has no hint, because nothing restores them.

@@ -41,7 +41,7 @@ func (m *manifest) describeChanges(dir string, changed []file) (note sweeps.Warn
 	versions := "the versions from before the sweep"
 	for _, f := range changed {
 		if _, isListed := preferred[f.Path]; isListed {
-			copyDirs = append(copyDirs, copyDir(dir, f.Slot))
+			copyDirs = append(copyDirs, f.copyDir(dir))
 			size += f.Version.Size
 			if f.IsFromRenewal {
 				versions = "the earlier versions"
@@ -49,8 +49,12 @@ func (m *manifest) describeChanges(dir string, changed []file) (note sweeps.Warn
 		}
 	}
 	slices.Sort(copyDirs)
-	problem := fmt.Sprintf("since the sweep began, a trial or you replaced or deleted %s in the project (%s); %s (%s) are in %s",
-		plural.Count(len(names), "file"), plural.JoinAtMost(names, maxListed), versions, bytesize.Format(size), plural.List(slices.Compact(copyDirs)))
+	where := " in the project"
+	if slices.ContainsFunc(names, filepath.IsAbs) {
+		where = ""
+	}
+	problem := fmt.Sprintf("since the sweep began, a trial or you replaced or deleted %s%s (%s); %s (%s) are in %s",
+		plural.Count(len(names), "file"), where, plural.JoinAtMost(names, maxListed), versions, bytesize.Format(size), plural.List(slices.Compact(copyDirs)))
 
 	var commands []string
 	for _, name := range names {
@@ -76,7 +80,7 @@ func (f file) isPreferredTo(other file) bool {
 }
 
 func (m *manifest) restoreCommand(dir string, f file) string {
-	original := filepath.Join(m.Root, f.Path)
+	original := pathIn(m.Root, f.Path)
 	if !fileio.IsFile(original) { // cp does not write through a link whose target is deleted
 		original = resolveLinks(original)
 	}

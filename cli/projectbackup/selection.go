@@ -22,6 +22,8 @@ type Project struct {
 	Inputs  []string // the declared files and directories, absolute or relative to WorkDir
 	Outputs sweeps.Outputs
 	Command []string
+	// Destinations are the places that the command writes, inside or outside the project.
+	Destinations []outputpaths.Destination
 	// RunsInSnapshot says that all trials run in a copy of the project.
 	RunsInSnapshot bool
 	// IsFinalModel says that the sweep trains a final model, so that the files which it writes are results and not leftovers.
@@ -42,19 +44,22 @@ func containsUserHome(dir string) bool {
 	return err == nil && fileio.Contains(resolveLinks(dir), resolveLinks(userHome))
 }
 
-// Gaps describes what a backup lacks. Its paths are relative to the project.
+// Gaps describes what a backup lacks. Its paths are relative to the project, unless they lie outside.
 type Gaps struct {
-	Models     []string // those that are neither backed up nor hidden from the trials
-	Dirs       []string // those that were not searched completely
-	IsUserHome bool     // the project is the user's home directory, so only models were taken from its subdirectories
+	// AtDestinations are the absolute paths of those Models that lie at a destination, and that no earlier sweep has written.
+	AtDestinations []string
+	Models         []string // those that are neither backed up nor hidden from the trials
+	Dirs           []string // those that were not searched completely
+	IsUserHome     bool     // the project is the user's home directory, so only models were taken from its subdirectories
 }
 
 // priority orders the files of a backup.
 type priority int
 
 const (
-	visibleModel priority = iota
-	hiddenModel           // only an absolute path leads to it
+	modelAtDestination priority = iota
+	visibleModel
+	hiddenModel // only an absolute path leads to it
 	possibleModel
 	otherFile
 )
@@ -86,10 +91,18 @@ func (p Project) findCandidates(root, home string) (list []candidate, gaps Gaps)
 		if err != nil || !info.Mode().IsRegular() || info.Size() == 0 {
 			return c, false
 		}
-		name, _ := filepath.Rel(root, path) // the search stays below the root
-		return candidate{newFile(name, info), p.priorityOf(path)}, true
+		return candidate{newFile(nameIn(root, path), info), p.priorityOf(path)}, true
 	}
-	search := code.Search{Roots: []string{p.WorkDir, root}, Since: time.Now(), Links: true, Skip: home, OutlastsDatasets: true}
+	roots := []string{p.WorkDir, root}
+	for _, d := range p.Destinations {
+		roots = append(roots, d.Path) // the search ignores a file
+		if info, err := os.Stat(d.Path); err == nil {
+			if c, isWanted := inspect(filepath.Dir(d.Path), fs.FileInfoToDirEntry(info)); isWanted {
+				list = append(list, c)
+			}
+		}
+	}
+	search := code.Search{Roots: roots, Since: time.Now(), Links: true, Skip: home, OutlastsDatasets: true}
 	missed := search.Run(func(l code.Listing) {
 		for _, e := range l.Files {
 			if c, isWanted := inspect(l.Dir, e); isWanted {
@@ -112,19 +125,19 @@ func (p Project) findCandidates(root, home string) (list []candidate, gaps Gaps)
 		}
 		slices.SortFunc(models, compareCandidates)
 		for i, c := range models {
-			if i == 0 {
+			isModel := outputpaths.HasModelName(c.Path) // otherwise, the series may be a dataset of tensors
+			if i == 0 || (isModel && c.priority == modelAtDestination) {
 				list = append(list, c)
-			} else if c.priority == visibleModel && outputpaths.HasModelName(c.Path) { // otherwise, the series may be a dataset of tensors
+			} else if isModel && c.priority == visibleModel {
 				gaps.Models = append(gaps.Models, c.Path)
 			}
 		}
 	})
 	for _, dir := range missed {
-		name, _ := filepath.Rel(root, dir) // the search stays below the root
-		gaps.Dirs = append(gaps.Dirs, name)
+		gaps.Dirs = append(gaps.Dirs, nameIn(root, dir))
 	}
 	slices.SortFunc(list, compareCandidates)
-	return list, gaps
+	return slices.CompactFunc(list, func(a, b candidate) bool { return a.Path == b.Path }), gaps // the search may also find a destination
 }
 
 func compareCandidates(a, b candidate) int {
@@ -138,7 +151,15 @@ func (p Project) priorityOf(path string) priority {
 		}
 		return otherFile
 	}
-	if name, err := filepath.Rel(p.WorkDir, path); err == nil && p.Outputs.Covers(filepath.ToSlash(name)) {
+	name, err := filepath.Rel(p.WorkDir, path)
+	isHidden := err == nil && p.Outputs.Covers(filepath.ToSlash(name))
+	isWritten := func(d outputpaths.Destination) bool {
+		return fileio.Contains(d.Path, path) && (d.IsAbsolute || !isHidden)
+	}
+	switch {
+	case slices.ContainsFunc(p.Destinations, isWritten):
+		return modelAtDestination
+	case isHidden:
 		return hiddenModel
 	}
 	return visibleModel

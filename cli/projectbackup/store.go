@@ -2,7 +2,7 @@
 // them, whatever swath has guessed about their outputs.
 //
 // A backup belongs to its sweep, and not to a process. Whoever first sees that the sweep has ended drops the copies of unchanged files:
-// the home's coordinator, or a client if the coordinator has another home. The other copies stay until the sweep is removed. No file is
+// the home's coordinator, or a client if the coordinator has another home. The other copies outlast even the sweep. No file is
 // ever restored, because the change may be the user's own.
 //
 // Before a sweep that has stopped continues, its backup is renewed. A path then has several copies if the user has changed it meanwhile.
@@ -20,6 +20,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"swath/internal/chunk"
@@ -53,11 +54,13 @@ type manifest struct {
 	// PrunedEnd is the end of the sweep for which the copies were dropped, in milliseconds. RenewTime is when they were last made again.
 	PrunedEnd int64
 	RenewTime time.Time
+	// IsReleased says that the sweep was removed, and that the command which did so has named the copies.
+	IsReleased bool
 }
 
 // file is a file of the project at the time of its copy.
 type file struct {
-	Path    string // relative to the root
+	Path    string // see [nameIn]
 	Version version
 	// Slot is above 0 if the backup already had a copy of this path.
 	Slot int
@@ -85,20 +88,41 @@ func newFile(path string, info fs.FileInfo) file {
 	return file{Path: path, Version: versionOf(info), IsRecent: time.Since(info.ModTime()) < clockResolution}
 }
 
+// nameIn returns how a backup names a file: relative to the root, or by its absolute path if it lies outside.
+func nameIn(root, path string) string {
+	if name, err := filepath.Rel(root, path); err == nil && filepath.IsLocal(name) {
+		return name
+	}
+	return path
+}
+
+// pathIn is the inverse of nameIn.
+func pathIn(root, name string) string {
+	if filepath.IsAbs(name) {
+		return name
+	}
+	return filepath.Join(root, name)
+}
+
 func (s Store) backupDir(id sweeps.SweepID) string {
 	return filepath.Join(s.dir, fileio.SafeName(string(id)))
 }
 
-// copyDir returns the directory with the copies of a slot: files, files-2, and so on.
-func copyDir(backupDir string, slot int) string {
-	if slot == 0 {
-		return filepath.Join(backupDir, "files")
+// copyDir returns the directory with the copies of a slot: files, files-2, and so on, or outside, outside-2 for the files outside the root.
+func (f file) copyDir(backupDir string) string {
+	name := "files"
+	if filepath.IsAbs(f.Path) {
+		name = "outside"
 	}
-	return filepath.Join(backupDir, fmt.Sprint("files-", slot+1))
+	if f.Slot > 0 {
+		name += fmt.Sprint("-", f.Slot+1)
+	}
+	return filepath.Join(backupDir, name)
 }
 
 func (f file) copyPath(backupDir string) string {
-	return filepath.Join(copyDir(backupDir, f.Slot), f.Path)
+	volume := filepath.VolumeName(f.Path)
+	return filepath.Join(f.copyDir(backupDir), strings.ReplaceAll(volume, ":", ""), f.Path[len(volume):])
 }
 
 // hasCopy also notices a copy that the user has deleted.
@@ -180,5 +204,5 @@ func (s Store) Size(id sweeps.SweepID) (size int64) {
 	return size
 }
 
-// Remove deletes the backup of a sweep, if it has one.
+// Remove deletes the backup of a sweep that has never started, if it has one.
 func (s Store) Remove(id sweeps.SweepID) error { return fileio.RemoveTree(s.backupDir(id)) }

@@ -29,9 +29,15 @@ func (s Store) Take(ctx context.Context, id sweeps.SweepID, p Project, isActive 
 		isCopied[f] = true
 	}
 	var unprotected []string
+	earlier := slices.DeleteFunc(s.manifests(), func(other manifest) bool { return other.Root != m.Root })
 	for _, c := range candidates {
-		if c.priority == visibleModel && !isCopied[c.file] {
-			unprotected = append(unprotected, c.Path)
+		if c.priority > visibleModel || isCopied[c.file] {
+			continue
+		}
+		unprotected = append(unprotected, c.Path)
+		mayHaveWritten := func(other manifest) bool { return other.wasRunningDuring(c.Version) }
+		if c.priority == modelAtDestination && !slices.ContainsFunc(earlier, mayHaveWritten) {
+			gaps.AtDestinations = append(gaps.AtDestinations, pathIn(m.Root, c.Path))
 		}
 	}
 	gaps.Models = append(unprotected, gaps.Models...)

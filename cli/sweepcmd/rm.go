@@ -27,8 +27,8 @@ func (a *commands) rmCommand() *cobra.Command {
 		Use:     "rm SWEEP...",
 		Aliases: []string{"remove"},
 		Short:   "Delete sweeps and all their data",
-		Long: `Delete sweeps permanently, with their trials, curves, logs, checkpoints and artifacts, and the earlier versions of
-project files that they replaced. The command asks for confirmation unless you pass --yes. Only a backup can bring a sweep back (swath restore --sweep).
+		Long: `Delete sweeps permanently, with their trials, curves, logs, checkpoints and artifacts. The earlier versions of files
+that they replaced stay, and a note says where. The command asks for confirmation unless you pass --yes. Only a backup can bring a sweep back (swath restore --sweep).
 
 Cancel a running sweep first. If a sweep was interrupted and no coordinator is running, rm cancels it for you, but only if
 you give its exact name or ID instead of a pattern. If other sweeps have reused a sweep's results, delete those first.
@@ -71,14 +71,6 @@ func (a *commands) remove(ctx context.Context, selected *selection) error {
 		}
 		list[i] = st
 		losses = append(losses, fmt.Sprintf("%s trials and all files, created %s", console.EndedOfTotal(st), st.Created.Local().Format("2006-01-02 15:04")))
-		for _, w := range st.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnReplacedFiles }) {
-			if w.Fix != "" { // the note about credentials has no copies
-				a.Note("note: %s: %s, and are deleted with the sweep", st.Name, w.Problem)
-			}
-		}
-		if size := projectbackup.Open(a.Config.Home).Size(st.ID); size > 0 && st.State.Terminal() && !st.AllWarnings.Has(sweeps.WarnReplacedFiles) {
-			a.Note("note: %s keeps earlier versions of files that you have changed since (%s), which are deleted with the sweep", st.Name, console.ByteSize(size))
-		}
 	}
 	if err := a.ConfirmSweeps(list, "TO DELETE", losses, "remove "+describeSweeps(cl, list)+" permanently?", "nothing was removed"); err != nil {
 		return err
@@ -93,8 +85,14 @@ func (a *commands) remove(ctx context.Context, selected *selection) error {
 			return err
 		}
 		err = a.deleteLocalWorkerFiles(id, sweeps.CleanRequest{Checkpoints: true, Artifacts: true})
-		if err := errors.Join(err, projectbackup.Open(a.Config.Home).Remove(id)); err != nil {
+		backups := projectbackup.Open(a.Config.Home)
+		if err := errors.Join(err, backups.Release(id)); err != nil {
 			return fmt.Errorf("%s is removed, but not all copies of its files in %s: %w", st.Name, a.Config.Home, err)
+		}
+		if kept := backups.DescribeKeptCopies(id); kept != "" {
+			a.Note("note: %s: %s", st.Name, kept)
+		} else if i := slices.IndexFunc(st.AllWarnings, isAboutKeptCopies); i >= 0 { // in the coordinator's home
+			a.Note("note: %s: %s, and stay there", st.Name, st.AllWarnings[i].Problem)
 		}
 		if a.JSON {
 			if err := a.PrintJSON(apijson.FromSweep(st)); err != nil {
@@ -108,6 +106,11 @@ func (a *commands) remove(ctx context.Context, selected *selection) error {
 		return fmt.Errorf("the sweeps are removed, but not the functions that Python saved for them: %w", err)
 	}
 	return nil
+}
+
+// isAboutKeptCopies is false for the note about credentials, which have no copies.
+func isAboutKeptCopies(w sweeps.Warning) bool {
+	return w.Kind == sweeps.WarnReplacedFiles && w.Fix != ""
 }
 
 // checkNotReused returns an error if the coordinator would refuse a sweep after it has removed earlier ones of the list.

@@ -90,7 +90,7 @@ login over SSH, where --home selects this machine.`,
 	opt.file.AddFlags(cmd.Flags())
 	cmd.Flags().Lookup("strict").Usage += ", and exit with code 1 if a constrained metric never gets a value"
 	a.AddJSONFlag(cmd.Flags(), "print events as JSON, one per line")
-	cmd.Flags().BoolVar(&opt.file.NoCheck, "no-check", false, "do not check that the program and the data exist, or that the script takes the parameters")
+	cmd.Flags().BoolVar(&opt.file.NoCheck, "no-check", false, "do not check that the program and the data exist, that the script takes the parameters, or that your models have a backup")
 	cmd.Flags().BoolVar(&opt.locate, "locate", false, "only print where the trials would run")
 	cmd.Flags().Lookup("locate").Hidden = true
 	return cmd

@@ -1,7 +1,9 @@
 package sweepfile
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -11,27 +13,52 @@ import (
 	"swath/results"
 	"swath/sweeps"
 	"swath/sweeps/spec"
+	"swath/worker/code"
+	"swath/worker/outputpaths"
 )
 
-// backUpProject copies the files that the trials of a new sweep may replace. A backup never fails a sweep, so it returns only messages.
-func (f *File) backUpProject(ctx context.Context, homeDir string, id sweeps.SweepID, isActive func(sweeps.SweepID) bool) (warning string, notes []string) {
+// backUpProject copies the files that the trials of a new sweep may replace. Its only error is a refusal, after which the sweep has no backup.
+func (f *File) backUpProject(ctx context.Context, homeDir string, id sweeps.SweepID, name string, isActive func(sweeps.SweepID) bool) (warning string, notes []string, err error) {
 	if f.Spec.Trainer != "" || f.savedFunctionDir() != "" {
-		return "", nil
+		return "", nil, nil
 	}
 	workDir, _ := filepath.Abs(f.WorkDir) // without a working directory, nothing is found
 	sweepFile, _ := filepath.Abs(f.Path)
-	gaps, err := projectbackup.Open(homeDir).Take(ctx, id, projectbackup.Project{
-		WorkDir: workDir, Outputs: f.Spec.Task().Outputs, Inputs: slices.Concat([]string{sweepFile}, f.Spec.Data, f.Spec.Settings),
-		Command: f.Spec.Task().Command, RunsInSnapshot: f.Spec.CodeSnapshot, IsFinalModel: results.IsFinalModel(f.Spec),
+	task, backups := f.Spec.Task(), projectbackup.Open(homeDir)
+	project := outputpaths.Open(workDir, code.RepositoryOf(workDir), task, f.firstParams()...)
+	absolute := f.absoluteOutputs()
+	destinations := slices.DeleteFunc(project.Destinations(cmp.Or(name, f.Spec.Name)), func(d outputpaths.Destination) bool {
+		isRedirected := func(o absoluteOutput) bool { return filepath.Clean(o.Path) == d.Path && !o.MayBeInput }
+		return slices.ContainsFunc(absolute, isRedirected)
+	})
+	gaps, err := backups.Take(ctx, id, projectbackup.Project{
+		WorkDir: workDir, Outputs: task.Outputs, Inputs: slices.Concat([]string{sweepFile}, f.Spec.Data, f.Spec.Settings), Destinations: destinations,
+		Command: task.Command, RunsInSnapshot: f.Spec.CodeSnapshot, IsFinalModel: results.IsFinalModel(f.Spec),
 	}, isActive)
 	if err != nil {
 		warning = fmt.Sprintf("the project's files have no backup, so a trial may replace them permanently: %v", err)
 	}
-	return warning, describeBackupGaps(gaps)
+	if err := f.checkModelsAreSafe(project, destinations, gaps.AtDestinations); err != nil {
+		return "", nil, errors.Join(err, backups.Remove(id))
+	}
+	return warning, describeBackupGaps(gaps), nil
 }
 
+// checkModelsAreSafe returns an error if trials would replace one of the models that have no backup.
+func (f *File) checkModelsAreSafe(project outputpaths.Project, destinations []outputpaths.Destination, unprotected []string) error {
+	for _, d := range destinations {
+		models := slices.DeleteFunc(slices.Clone(unprotected), func(model string) bool { return !project.MayReplace(d, model) })
+		if len(models) > 0 && !f.skipsChecks {
+			return fmt.Errorf("%w: trials may replace %s, for which the backup has no room\nhint: %s\nhint: if they may replace your files, or never do, pass --no-check",
+				sweeps.ErrInvalid, plural.JoinAtMost(models, maxListedFiles), sweeps.BreakMessageIntoLines(project.RemedyForDestination(d, models)))
+		}
+	}
+	return nil
+}
+
+const maxListedFiles = 4
+
 func describeBackupGaps(gaps projectbackup.Gaps) (notes []string) {
-	const maxListed = 4
 	const hint = "\nhint: if the script saves or deletes such a file, list it under `outputs`, or copy it first"
 	if gaps.IsUserHome {
 		notes = append(notes, "the project is your home directory, so its backup has only the files directly in it, and the models below it\n"+
@@ -39,25 +66,25 @@ func describeBackupGaps(gaps projectbackup.Gaps) (notes []string) {
 	}
 	if len(gaps.Models) > 0 {
 		notes = append(notes, fmt.Sprintf("the backup of the project lacks %s that trials can reach: %s"+hint,
-			plural.Count(len(gaps.Models), "model"), plural.JoinAtMost(gaps.Models, maxListed)))
+			plural.Count(len(gaps.Models), "model"), plural.JoinAtMost(gaps.Models, maxListedFiles)))
 	}
 	if len(gaps.Dirs) > 0 {
-		notes = append(notes, "the project is too large to search completely, so its backup may lack files below "+plural.JoinAtMost(gaps.Dirs, maxListed)+hint)
+		notes = append(notes, "the project is too large to search completely, so its backup may lack files below "+plural.JoinAtMost(gaps.Dirs, maxListedFiles)+hint)
 	}
 	return notes
 }
 
 // BackUpRequest backs up the project of a submission that [PrepareRequest] has completed, and returns the messages about that.
-func BackUpRequest(ctx context.Context, homeDir string, sub *sweeps.Submission, isActive func(sweeps.SweepID) bool) (notes []string, undo func() error) {
+func BackUpRequest(ctx context.Context, homeDir string, sub *sweeps.Submission, isActive func(sweeps.SweepID) bool) (notes []string, undo func() error, err error) {
 	undo = func() error { return projectbackup.Open(homeDir).Remove(sub.ID) }
-	file, err := spec.Parse(sub.Source, sub.File)
+	file, plan, err := spec.Read(sub.Source, sub.File)
 	if err != nil {
-		return nil, undo // the submission fails too
+		return nil, undo, err
 	}
-	f := &File{Path: sub.File, Spec: file, WorkDir: sub.WorkDir}
-	warning, notes := f.backUpProject(ctx, homeDir, sub.ID, isActive)
+	f := &File{Path: sub.File, Source: sub.Source, Spec: file, Plan: plan, WorkDir: sub.WorkDir}
+	warning, notes, err := f.backUpProject(ctx, homeDir, sub.ID, sub.Name, isActive)
 	if warning != "" {
 		notes = slices.Insert(notes, 0, warning)
 	}
-	return notes, undo
+	return notes, undo, err
 }

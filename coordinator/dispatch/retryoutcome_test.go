@@ -3,6 +3,7 @@ package dispatch
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"swath/sweeps"
 )
@@ -81,5 +82,22 @@ func TestAnInterruptedTrialGetsNoSecondChance(t *testing.T) {
 		if got := l.trial(1).Attempt; got != attempts {
 			t.Errorf("%s: %d attempts, want %d", message, got, attempts)
 		}
+	}
+}
+
+func TestACrashThatLeftAModelGetsNoSecondChance(t *testing.T) {
+	t.Parallel()
+	for _, message := range []string{"Bus error", refusedError} {
+		l := newOneGPULab(t)
+		l.script = func(s Start) (time.Duration, sweeps.Outcome) {
+			if s.Ref.Index != 1 || s.Ref.Attempt > 1 {
+				return time.Minute, sweeps.Outcome{Class: sweeps.ClassOK}
+			}
+			out := exitWith(message)
+			out.Hint = sweeps.Hintf(sweeps.WarnLeftModel, "has left last.pt")
+			return time.Minute, out
+		}
+		l.submit("s", "", 5, Policy{}).advanceUntil(func(sw *sweeps.Sweep) bool { return sw.Failed > 0 })
+		l.restartCoordinator().advance().want("s", sweeps.SweepFinished, sweeps.Counts{Finished: 4, Failed: 1})
 	}
 }

@@ -37,7 +37,7 @@ type Options struct {
 	// neither the submission nor the messages get values from this machine's files.
 	Prepare func(sub *sweeps.Submission, mayReadFiles bool, workers func() ([]sweeps.WorkerStatus, error)) (warnings spec.FileErrors, notes []string, err error)
 	// BackUp copies the files that the trials of an admin's submission may replace, and returns notes. undo deletes the copies. It may be nil.
-	BackUp  func(ctx context.Context, home string, sub *sweeps.Submission, isActive func(sweeps.SweepID) bool) (notes []string, undo func() error)
+	BackUp  func(ctx context.Context, home string, sub *sweeps.Submission, isActive func(sweeps.SweepID) bool) (notes []string, undo func() error, err error)
 	Home    string // the directory of the records, for display
 	WorkDir string // the directory of programs, unless a submission names another
 	Version string

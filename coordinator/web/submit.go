@@ -195,7 +195,9 @@ func (s *Server) handleSubmit(w http.ResponseWriter, r *http.Request, c *coordin
 			return err == nil && other.State == sweeps.SweepRunning && !c.IsDormant(other)
 		}
 		var notes []string
-		notes, undoBackup = s.opt.BackUp(r.Context(), s.opt.Home, sub, isActive)
+		if notes, undoBackup, err = s.opt.BackUp(r.Context(), s.opt.Home, sub, isActive); err != nil {
+			return err
+		}
 		found.Notes = append(found.Notes, notes...)
 	}
 	st, err := c.Submit(r.Context(), *sub)

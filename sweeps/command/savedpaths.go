@@ -16,6 +16,7 @@ type SavedPath struct {
 	Switch  string // the option without which the script does not save it; mostly empty
 	// IsOnlyCreated says that only makedirs names it, as it also does for the directory of a download.
 	IsOnlyCreated bool
+	Literals      []string // the paths at or below it that calls save to, as far as they have no varying part
 }
 
 // saveFunction matches the beginning of any call that saves, wherever its path is.
@@ -48,6 +49,18 @@ func MaySaveModel(files []Source) bool {
 	})
 }
 
+// possibleLoad matches what may read a model, or look whether there is one. A call has its name.
+var possibleLoad = lazyregexp.New(`(?i)\w*load\w*\(|from_pretrained|resum|restore|ckpt_path|exists\(|is_?file\(|\.read\w*\(|subprocess|os\.system|runpy|import_module|instantiate\(`)
+
+// MayLoadModel reports whether a program may read a model that it has saved before. Only Python source can show that it does not.
+func MayLoadModel(files []Source) bool {
+	isPython := func(f Source) bool { return path.Ext(f.Name) == ".py" }
+	return !slices.ContainsFunc(files, isPython) || slices.ContainsFunc(files, func(f Source) bool {
+		uses := possibleLoad().FindAllString(irrelevantCode().ReplaceAllString(string(f.Text), ""), -1)
+		return slices.ContainsFunc(uses, func(use string) bool { return !IsDataName(use) })
+	})
+}
+
 // UsesCheckpoints reports whether a task, its parameters or its program's source use swath's checkpoint directory.
 func UsesCheckpoints(task *sweeps.Task, p sweeps.Params, source string) bool {
 	return anyTaskStringMatches(task, p, checkpointUse().MatchString) || checkpointUse().MatchString(irrelevantCode().ReplaceAllString(source, ""))
@@ -76,7 +89,11 @@ func SavedPaths(source string) (paths []SavedPath) {
 		if isUnknown || IsDataName(saved.Pattern) {
 			continue
 		}
+		if whole := path.Join(parts...); !saved.IsOnlyCreated && !strings.Contains(whole, "*") {
+			saved.Literals = []string{whole}
+		}
 		if i := slices.IndexFunc(paths, func(p SavedPath) bool { return p.Pattern == saved.Pattern }); i >= 0 {
+			paths[i].Literals = append(paths[i].Literals, saved.Literals...)
 			paths[i].IsOnlyCreated = paths[i].IsOnlyCreated && saved.IsOnlyCreated
 			continue
 		}

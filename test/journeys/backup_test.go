@@ -112,10 +112,47 @@ func TestASweepOverwritesTheUsersFiles(t *testing.T) {
 	laptop.restoreClassifier(laptop.ok("rm ~/broken && swath rerun fixed --failed --yes").Err)
 	laptop.wantCopiesOfReplacedFiles("~/.swath")
 
-	laptop.ok("rm clf.pkl && swath rm fixed --yes").WantStderr(t, "clf.pkl", "deleted with the sweep")
-	if copies := laptop.listCopies("~/.swath"); copies != "" {
-		t.Errorf("copies remain after rm:\n%s", copies)
-	}
+	laptop.ok("rm clf.pkl && swath rm fixed --yes").WantStderr(t, "clf.pkl", "stay in")
+	laptop.ok("cmp ~/mine/clf.pkl ~/.swath/originals/*/files/clf.pkl")
+}
+
+// The user's command saves to a scratch disk. A small model there gets a copy, and a large one keeps the sweep from starting.
+func TestAModelOnAScratchDiskSurvives(t *testing.T) {
+	t.Parallel()
+	laptop := newClassifierProject(t)
+	script := strings.Replace(classifier, "a = p.parse_args()", "p.add_argument('--output_dir')\na = p.parse_args()\nos.makedirs(a.output_dir, exist_ok=True)", 1)
+	laptop.write("project/train.py", strings.Replace(script, `"clf.pkl"`, `a.output_dir + "/model.pt"`, 1))
+	sweep := strings.Replace(classifierSweep, "program: train.py", "command: python3 train.py --output_dir ~/scratch/run1", 1)
+	laptop.write("project/sweep.yaml", sweep)
+	laptop.ok("python3 train.py --output_dir ~/scratch/run1 && cp ~/scratch/run1/model.pt ~/mine")
+
+	laptop.ok("swath run sweep.yaml --slots 1").WantStderr(t, "scratch/run1/model.pt")
+	laptop.ok("cmp ~/mine/model.pt $(find ~/.swath/originals/*/outside -name model.pt)")
+
+	laptop.ok("echo mine >~/scratch/run1/model.pt && truncate -s 2G ~/scratch/run1/model.pt")
+	laptop.run("swath run sweep.yaml --slots 1").Want(t, 2).WantStderr(t, "the backup has no room", "run1/${sweep}-${index}")
+	laptop.write("project/sweep.yaml", strings.Replace(sweep, "run1", "run1/${sweep}-${index}", 1))
+	laptop.ok("swath run sweep.yaml --slots 1 && head -c 4 ~/scratch/run1/model.pt | grep -q mine")
+}
+
+// A mistake that the script proves costs no trial, on any route, and a sweep that was started despite it still resumes.
+func TestAParameterThatTheScriptCannotReceiveIsRefused(t *testing.T) {
+	t.Parallel()
+	laptop := newClassifierProject(t)
+	laptop.write("project/train.py", strings.Replace(classifier, "p.parse_args()", "p.parse_known_args()[0]", 1))
+	laptop.write("project/sweep.yaml", strings.Replace(classifierSweep, "lr:", "rate:", 1))
+	laptop.run("swath run sweep.yaml").Want(t, 2).WantStderr(t, "rate", "--no-check")
+
+	laptop.ok("touch ~/hold")
+	run := laptop.start("swath run sweep.yaml --no-check --slots 1")
+	laptop.await("swath status sweep | grep -q '1 running'")
+	laptop.pressCtrlC(run).Want(t, 130)
+	laptop.ok("rm ~/hold && swath run sweep.yaml --slots 1").WantStderr(t, "warning", "rate")
+
+	laptop.start("swath coordinator").AwaitStdout("coordinator ready")
+	laptop.run("swath submit sweep.yaml").Want(t, 2).WantStderr(t, "rate", "--no-check")
+	laptop.write("project/post.py", httpSubmission)
+	laptop.run("python3 post.py").Want(t, 1).WantStderr(t, "HTTP Error 400")
 }
 
 // The user trains by hand whenever the sweep has stopped. Each way to continue it keeps that model, beside the earlier ones.

@@ -69,3 +69,37 @@ func TestASearchKeepsItsRealFailures(t *testing.T) {
 	laptop.ok("swath results lr-search --columns index,state,error --format csv").
 		WantStdout(t, "\n1,failed,exit code 1: KeyError: 'test' (in attempt 1", "\n2,failed,", "this error recurs")
 }
+
+// resumingScript loads its weights, and then trains all epochs. x=3 crashes once, after it has saved, and x=2 once before that.
+const resumingScript = `import os, sys
+x = int(sys.argv[1])
+def crash_once():
+    marker = os.path.expanduser(f"~/crashed{x}")
+    if not os.path.exists(marker):
+        open(marker, "w").close()
+        sys.exit(["", "", "KeyError: early", "ValueError: late"][x])
+if x == 2:
+    crash_once()
+os.makedirs(f"runs/x{x}", exist_ok=True)
+model = f"runs/x{x}/last.pt"
+epochs = int(open(model).read()) if os.path.exists(model) else 0
+for epoch in range(1, 4):
+    epochs += 1
+    with open(model, "w") as f:
+        print(epochs, file=f)
+    print(f"epoch={epoch} loss={10 - epochs + x / 10}", flush=True)
+    if (x, epoch) == (3, 2):
+        crash_once()
+`
+
+func TestASecondChanceEqualsAPlainRun(t *testing.T) {
+	t.Parallel()
+	laptop := newLab(t).laptop
+	const sweep = "command: [python3, resuming.py, '${x}']\nmethod: grid\nmetric: {name: loss}\nparameters: {x: {values: [1, 2, 3]}}\n"
+	laptop.write("project/resuming.py", resumingScript)
+	laptop.write("project/s.yaml", sweep)
+	laptop.run("swath run s.yaml --slots 1").Want(t, 1).WantStdout(t, "2 finished, 1 failed", "best trial: 0").WantStderr(t, "gets no second chance", "outputs: [")
+
+	laptop.write("project/s.yaml", sweep+"outputs: [runs]\n")
+	laptop.ok("rm ~/crashed? && swath run s.yaml --slots 1").WantStdout(t, "3 finished", "best trial: 0")
+}

@@ -1,0 +1,62 @@
+package worker
+
+import (
+	"os"
+	"path/filepath"
+
+	"swath/sweeps"
+	"swath/sweeps/command"
+	"swath/worker/code"
+	"swath/worker/exec"
+	"swath/worker/outputpaths"
+)
+
+// leftModelHint says that a crashed attempt has saved a model where the trial's next attempt would find it. Many scripts load such a model, and
+// then train all their epochs again, so the coordinator gives the trial no second chance.
+func (at *attempt) leftModelHint(out sweeps.Outcome, read exec.Position) (hint sweeps.Hint) {
+	run := at.currentProvenance()
+	isScript := at.task.Trainer == "" && at.task.SavedFunctionDir() == ""
+	if !out.MayPass() || !at.start.RetriesCrashes || !isScript || run == nil || run.Dir == "" {
+		return hint
+	}
+	// Before the first value, a new model is more likely another trial's, or a download that preceded an outage.
+	mayHaveTrained := read.Seq > 0 || (!out.IsTransient() && at.concurrentTrialParams(run.Dir) == nil)
+	if !mayHaveTrained || !command.MayLoadModel(openProgram(run.Dir, at.task).Sources()) {
+		return hint
+	}
+	project := at.outputPaths(run.Dir)
+	model := at.findNewModel(project)
+	if model == "" {
+		return hint
+	}
+	name, remedy := model, project.Remedy(model)
+	if relative, err := filepath.Rel(run.Dir, model); err == nil && filepath.IsLocal(relative) {
+		name = filepath.ToSlash(relative)
+	}
+	return sweeps.Hintf(sweeps.WarnLeftModel, "gets no second chance, because a retry might train on from %s, which was saved before the crash; hint: %s", name, remedy)
+}
+
+// findNewModel returns a model outside outputs that has changed since the attempt began; empty for none.
+func (at *attempt) findNewModel(project outputpaths.Project) (model string) {
+	_, began, _ := at.runInterval()
+	search := code.Search{Roots: []string{project.Dir, project.Root}, Since: began, Links: true}
+	check := func(file string) {
+		name, _ := filepath.Rel(project.Dir, file) // without a name, no entry covers it
+		if model != "" || at.task.Outputs.Covers(filepath.ToSlash(name)) || !outputpaths.IsModel(file) {
+			return
+		}
+		if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() && info.ModTime().After(began) {
+			model = file
+		}
+	}
+	for _, d := range project.Destinations(at.task.Sweep) {
+		search.Roots = append(search.Roots, d.Path)
+		check(d.Path)
+	}
+	search.Run(func(l code.Listing) {
+		for _, e := range l.Files {
+			check(filepath.Join(l.Dir, e.Name()))
+		}
+	})
+	return model
+}
