@@ -3,6 +3,7 @@ package worker
 import (
 	"os"
 	"path/filepath"
+	"slices"
 
 	"swath/sweeps"
 	"swath/sweeps/command"
@@ -33,23 +34,32 @@ func (at *attempt) leftModelHint(out sweeps.Outcome, read exec.Position) (hint s
 	if relative, err := filepath.Rel(run.Dir, model); err == nil && filepath.IsLocal(relative) {
 		name = filepath.ToSlash(relative)
 	}
-	return sweeps.Hintf(sweeps.WarnLeftModel, "gets no second chance, because a retry might train on from %s, which was saved before the crash; hint: %s", name, remedy)
+	return sweeps.Hintf(sweeps.WarnLeftModel, "gets no second chance, because a retry might train on from %s, which was saved before the crash; "+
+		"hint: move that file away before you rerun the trial; hint: %s", name, remedy)
 }
 
-// findNewModel returns a model outside outputs that has changed since the attempt began; empty for none.
+// findNewModel returns a model outside outputs that has changed since the attempt began, unless its path has another trial's values; empty for none.
 func (at *attempt) findNewModel(project outputpaths.Project) (model string) {
 	_, began, _ := at.runInterval()
 	search := code.Search{Roots: []string{project.Dir, project.Root}, Since: began, Links: true}
+	others := at.concurrentTrialParams(project.Dir)
 	check := func(file string) {
 		name, _ := filepath.Rel(project.Dir, file) // without a name, no entry covers it
 		if model != "" || at.task.Outputs.Covers(filepath.ToSlash(name)) || !outputpaths.IsModel(file) {
 			return
 		}
-		if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() && info.ModTime().After(began) {
+		isNamedAfter := func(other sweeps.Params) bool {
+			return countParamsInPath(name, other) > countParamsInPath(name, at.paramsForPaths())
+		}
+		if info, err := os.Stat(file); err == nil && info.ModTime().After(began) && !slices.ContainsFunc(others, isNamedAfter) {
 			model = file
 		}
 	}
-	for _, d := range project.Destinations(at.task.Sweep) {
+	macros := command.NamesOf(at.start.TrialID, at.start.Ref.Index, at.task.Sweep)
+	for _, leaf := range at.start.Params.Leaves() {
+		macros[leaf.Path] = sweeps.FormatValue(leaf.Value)
+	}
+	for _, d := range project.Destinations(macros) {
 		search.Roots = append(search.Roots, d.Path)
 		check(d.Path)
 	}

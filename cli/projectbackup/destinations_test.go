@@ -10,7 +10,6 @@ import (
 
 	"swath/internal/fileio"
 	"swath/sweeps"
-	"swath/worker/outputpaths"
 )
 
 // writeOutside writes a file outside the project, and returns its directory and its path.
@@ -26,7 +25,7 @@ func TestDestinationsOutsideTheProjectAreRestorable(t *testing.T) {
 	f := newFixture(t)
 	dir, table := f.writeOutside("scores.csv")
 	_, model := f.writeOutside("model.pt")
-	f.project.Destinations = []outputpaths.Destination{{Path: dir}, {Path: model}}
+	f.project.Destinations = []string{dir, model}
 	f.take("s1")
 	f.check(os.WriteFile(table, []byte("a trial's"), 0o644))
 	f.check(os.Remove(model))
@@ -50,19 +49,10 @@ func TestOnlyTheUsersModelAtADestinationIsAGap(t *testing.T) {
 	}
 	writeHuge("out/model.pt")
 	writeHuge("other/model.pt")
-	f.project.Destinations = []outputpaths.Destination{{Path: f.path("out")}}
+	f.project.MayReplace = func(path string) bool { return path == f.path("out/model.pt") }
 	f.instant()
 	if gaps := f.takeWithGaps("s1"); !slices.Equal(gaps.AtDestinations, []string{f.path("out/model.pt")}) || len(gaps.Models) != 2 {
 		t.Errorf("the first sweep has %+v", gaps)
-	}
-
-	f.project.Outputs = sweeps.Outputs{"out"}
-	if gaps := f.takeWithGaps("hidden"); gaps.AtDestinations != nil {
-		t.Errorf("with outputs, the sweep has %+v", gaps)
-	}
-	f.project.Destinations[0].IsAbsolute = true
-	if gaps := f.takeWithGaps("absolute"); len(gaps.AtDestinations) != 1 {
-		t.Errorf("with an absolute path past outputs, the sweep has %+v", gaps)
 	}
 
 	f.instant()
@@ -70,6 +60,17 @@ func TestOnlyTheUsersModelAtADestinationIsAGap(t *testing.T) {
 	f.check(os.Chtimes(f.path("out/model.pt"), time.Time{}, f.instant()))
 	if gaps := f.takeWithGaps("s2"); gaps.AtDestinations != nil {
 		t.Errorf("after a trial has written the model, the next sweep has %+v", gaps)
+	}
+}
+
+func TestAModelOutsideTakesNoRoomFromTheProject(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	dir, model := f.writeOutside("model.pt")
+	f.write("best.pt", "mine", 60)
+	f.project.Destinations, f.project.MayReplace = []string{dir}, func(path string) bool { return path == model }
+	if list, _ := f.project.findCandidates(f.project.WorkDir, ""); len(list) != 2 || list[0].Path != "best.pt" {
+		t.Errorf("the order is %+v", list)
 	}
 }
 

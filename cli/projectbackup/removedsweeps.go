@@ -16,7 +16,7 @@ func (s Store) Release(id sweeps.SweepID) error {
 		if !m.isElsewhere() {
 			m.prune(s.backupDir(id))
 		}
-		m.IsReleased = true
+		m.IsReleased, m.Project = true, Project{} // the command may have a secret
 		isEmpty = m.copiedNames(s.backupDir(id)) == nil
 	})
 	if isEmpty {

@@ -23,7 +23,9 @@ type Project struct {
 	Outputs sweeps.Outputs
 	Command []string
 	// Destinations are the places that the command writes, inside or outside the project.
-	Destinations []outputpaths.Destination
+	Destinations []string
+	// MayReplace reports whether trials are known to save in the place of a model. It may be nil, and is not stored.
+	MayReplace func(path string) bool
 	// RunsInSnapshot says that all trials run in a copy of the project.
 	RunsInSnapshot bool
 	// IsFinalModel says that the sweep trains a final model, so that the files which it writes are results and not leftovers.
@@ -46,7 +48,7 @@ func containsUserHome(dir string) bool {
 
 // Gaps describes what a backup lacks. Its paths are relative to the project, unless they lie outside.
 type Gaps struct {
-	// AtDestinations are the absolute paths of those Models that lie at a destination, and that no earlier sweep has written.
+	// AtDestinations are the absolute paths of the models without a copy that trials may replace, and that no earlier sweep has written.
 	AtDestinations []string
 	Models         []string // those that are neither backed up nor hidden from the trials
 	Dirs           []string // those that were not searched completely
@@ -59,9 +61,11 @@ type priority int
 const (
 	modelAtDestination priority = iota
 	visibleModel
-	hiddenModel // only an absolute path leads to it
+	modelAtOutsideDestination // it must not take the place of the project's own models
+	hiddenModel               // only an absolute path leads to it
 	possibleModel
 	otherFile
+	outsideFile
 )
 
 type candidate struct {
@@ -91,18 +95,16 @@ func (p Project) findCandidates(root, home string) (list []candidate, gaps Gaps)
 		if err != nil || !info.Mode().IsRegular() || info.Size() == 0 {
 			return c, false
 		}
-		return candidate{newFile(nameIn(root, path), info), p.priorityOf(path)}, true
+		return candidate{newFile(nameIn(root, path), info), p.priorityOf(root, path)}, true
 	}
-	roots := []string{p.WorkDir, root}
-	for _, d := range p.Destinations {
-		roots = append(roots, d.Path) // the search ignores a file
-		if info, err := os.Stat(d.Path); err == nil {
-			if c, isWanted := inspect(filepath.Dir(d.Path), fs.FileInfoToDirEntry(info)); isWanted {
+	for _, path := range p.Destinations { // the search ignores those that are files
+		if info, err := os.Stat(path); err == nil {
+			if c, isWanted := inspect(filepath.Dir(path), fs.FileInfoToDirEntry(info)); isWanted {
 				list = append(list, c)
 			}
 		}
 	}
-	search := code.Search{Roots: roots, Since: time.Now(), Links: true, Skip: home, OutlastsDatasets: true}
+	search := code.Search{Roots: append([]string{p.WorkDir, root}, p.Destinations...), Since: time.Now(), Links: true, Skip: home, OutlastsDatasets: true}
 	missed := search.Run(func(l code.Listing) {
 		for _, e := range l.Files {
 			if c, isWanted := inspect(l.Dir, e); isWanted {
@@ -126,7 +128,7 @@ func (p Project) findCandidates(root, home string) (list []candidate, gaps Gaps)
 		slices.SortFunc(models, compareCandidates)
 		for i, c := range models {
 			isModel := outputpaths.HasModelName(c.Path) // otherwise, the series may be a dataset of tensors
-			if i == 0 || (isModel && c.priority == modelAtDestination) {
+			if i == 0 || (isModel && c.isAtDestination()) {
 				list = append(list, c)
 			} else if isModel && c.priority == visibleModel {
 				gaps.Models = append(gaps.Models, c.Path)
@@ -144,25 +146,28 @@ func compareCandidates(a, b candidate) int {
 	return cmp.Or(cmp.Compare(a.priority, b.priority), cmp.Compare(b.Version.ModTime, a.Version.ModTime), cmp.Compare(a.Path, b.Path))
 }
 
-func (p Project) priorityOf(path string) priority {
-	if !outputpaths.IsModel(path) {
-		if outputpaths.HasModelFormat(path) {
-			return possibleModel
-		}
-		return otherFile
-	}
-	name, err := filepath.Rel(p.WorkDir, path)
-	isHidden := err == nil && p.Outputs.Covers(filepath.ToSlash(name))
-	isWritten := func(d outputpaths.Destination) bool {
-		return fileio.Contains(d.Path, path) && (d.IsAbsolute || !isHidden)
-	}
+func (c candidate) isAtDestination() bool {
+	return c.priority == modelAtDestination || c.priority == modelAtOutsideDestination
+}
+
+func (p Project) priorityOf(root, path string) priority {
+	isOutside, mayBeReplaced := filepath.IsAbs(nameIn(root, path)), p.MayReplace != nil && p.MayReplace(path)
 	switch {
-	case slices.ContainsFunc(p.Destinations, isWritten):
+	case isOutside && mayBeReplaced:
+		return modelAtOutsideDestination
+	case mayBeReplaced:
 		return modelAtDestination
-	case isHidden:
-		return hiddenModel
+	case isOutside:
+		return outsideFile
+	case outputpaths.IsModel(path):
+		if name, err := filepath.Rel(p.WorkDir, path); err == nil && p.Outputs.Covers(filepath.ToSlash(name)) {
+			return hiddenModel
+		}
+		return visibleModel
+	case outputpaths.HasModelFormat(path):
+		return possibleModel
 	}
-	return visibleModel
+	return otherFile
 }
 
 func (p Project) isInput(path string) bool {

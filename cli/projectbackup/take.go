@@ -31,12 +31,12 @@ func (s Store) Take(ctx context.Context, id sweeps.SweepID, p Project, isActive 
 	var unprotected []string
 	earlier := slices.DeleteFunc(s.manifests(), func(other manifest) bool { return other.Root != m.Root })
 	for _, c := range candidates {
-		if c.priority > visibleModel || isCopied[c.file] {
+		if c.priority >= hiddenModel || isCopied[c.file] {
 			continue
 		}
 		unprotected = append(unprotected, c.Path)
 		mayHaveWritten := func(other manifest) bool { return other.wasRunningDuring(c.Version) }
-		if c.priority == modelAtDestination && !slices.ContainsFunc(earlier, mayHaveWritten) {
+		if c.isAtDestination() && !slices.ContainsFunc(earlier, mayHaveWritten) {
 			gaps.AtDestinations = append(gaps.AtDestinations, pathIn(m.Root, c.Path))
 		}
 	}
@@ -83,7 +83,7 @@ func (s Store) withoutLeftovers(m manifest, candidates []candidate) []candidate 
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(candidates), func(c candidate) bool {
-		if c.priority != otherFile || !isKept[c.Path] {
+		if c.priority < otherFile || !isKept[c.Path] {
 			return false
 		}
 		isLeftover := false

@@ -17,6 +17,7 @@ import (
 	"swath/cli/config"
 	"swath/cli/console"
 	"swath/cli/sweepfile"
+	"swath/internal/plural"
 	"swath/results"
 	"swath/sweeps"
 	"swath/sweeps/spec"
@@ -89,7 +90,10 @@ func (a *commands) plan(ctx context.Context, file string, opt planOptions) error
 	if opt.strict && len(f.Mistakes()) > 0 {
 		return f.Mistakes()
 	}
-	a.warnOfErrors(f.Mistakes())
+	if len(f.Mistakes()) > 0 {
+		a.warnOfErrors(f.Mistakes())
+		a.Note("note: run and submit refuse a new sweep for %s above", plural.Count(len(f.Mistakes()), "mistake"))
+	}
 	if err := f.Spec.CheckGoal(); err != nil {
 		return err
 	}

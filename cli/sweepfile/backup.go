@@ -12,6 +12,7 @@ import (
 	"swath/internal/plural"
 	"swath/results"
 	"swath/sweeps"
+	"swath/sweeps/command"
 	"swath/sweeps/spec"
 	"swath/worker/code"
 	"swath/worker/outputpaths"
@@ -26,13 +27,16 @@ func (f *File) backUpProject(ctx context.Context, homeDir string, id sweeps.Swee
 	sweepFile, _ := filepath.Abs(f.Path)
 	task, backups := f.Spec.Task(), projectbackup.Open(homeDir)
 	project := outputpaths.Open(workDir, code.RepositoryOf(workDir), task, f.firstParams()...)
-	absolute := f.absoluteOutputs()
-	destinations := slices.DeleteFunc(project.Destinations(cmp.Or(name, f.Spec.Name)), func(d outputpaths.Destination) bool {
-		isRedirected := func(o absoluteOutput) bool { return filepath.Clean(o.Path) == d.Path && !o.MayBeInput }
-		return slices.ContainsFunc(absolute, isRedirected)
-	})
+	destinations, paths := f.sharedDestinations(project, cmp.Or(name, f.Spec.Name)), []string(nil)
+	for _, d := range destinations {
+		paths = append(paths, d.Path)
+	}
+	mayReplace := func(model string) bool {
+		return slices.ContainsFunc(destinations, func(d outputpaths.Destination) bool { return project.MayReplace(d, model) })
+	}
 	gaps, err := backups.Take(ctx, id, projectbackup.Project{
-		WorkDir: workDir, Outputs: task.Outputs, Inputs: slices.Concat([]string{sweepFile}, f.Spec.Data, f.Spec.Settings), Destinations: destinations,
+		WorkDir: workDir, Outputs: task.Outputs, Inputs: slices.Concat([]string{sweepFile}, f.Spec.Data, f.Spec.Settings),
+		Destinations: paths, MayReplace: mayReplace,
 		Command: task.Command, RunsInSnapshot: f.Spec.CodeSnapshot, IsFinalModel: results.IsFinalModel(f.Spec),
 	}, isActive)
 	if err != nil {
@@ -44,12 +48,23 @@ func (f *File) backUpProject(ctx context.Context, homeDir string, id sweeps.Swee
 	return warning, describeBackupGaps(gaps), nil
 }
 
+// sharedDestinations returns the places that all trials write, except those that a view redirects.
+func (f *File) sharedDestinations(project outputpaths.Project, sweepName string) []outputpaths.Destination {
+	absolute := f.absoluteOutputs()
+	return slices.DeleteFunc(project.Destinations(command.Names{"sweep": sweepName}), func(d outputpaths.Destination) bool {
+		isRedirected := func(o absoluteOutput) bool {
+			return filepath.Clean(o.Path) == filepath.Clean(d.Option.Path) && !o.MayBeInput
+		}
+		return slices.ContainsFunc(absolute, isRedirected)
+	})
+}
+
 // checkModelsAreSafe returns an error if trials would replace one of the models that have no backup.
 func (f *File) checkModelsAreSafe(project outputpaths.Project, destinations []outputpaths.Destination, unprotected []string) error {
 	for _, d := range destinations {
 		models := slices.DeleteFunc(slices.Clone(unprotected), func(model string) bool { return !project.MayReplace(d, model) })
 		if len(models) > 0 && !f.skipsChecks {
-			return fmt.Errorf("%w: trials may replace %s, for which the backup has no room\nhint: %s\nhint: if they may replace your files, or never do, pass --no-check",
+			return fmt.Errorf("%w: trials may replace %s, and the backup has no room: all running sweeps share at most 1 GiB\nhint: %s\nhint: if they may replace your files, or never do, pass --no-check",
 				sweeps.ErrInvalid, plural.JoinAtMost(models, maxListedFiles), sweeps.BreakMessageIntoLines(project.RemedyForDestination(d, models)))
 		}
 	}

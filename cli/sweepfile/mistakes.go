@@ -2,7 +2,9 @@ package sweepfile
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
+	"strings"
 
 	"swath/sweeps"
 	"swath/sweeps/spec"
@@ -16,7 +18,7 @@ func (f *File) Mistakes() spec.FileErrors { return slices.Concat(f.Spec.Mistakes
 // recordScriptMistake keeps a finding for [File.CheckNewSweep].
 func (f *File) recordScriptMistake(w lintWarning) {
 	mistake := w.withHint()
-	mistake.Message += "\nhint: if swath has misread the script, pass --no-check"
+	mistake.Message += "\nhint: if the script works as it is, pass --no-check"
 	f.scriptMistakes = append(f.scriptMistakes, mistake)
 }
 
@@ -33,9 +35,12 @@ func (f *File) cannotReceive(name string) bool {
 	return len(program.ParamsWithoutOption(names)) > 0 || (unread != nil && !invocation.MayForwardByNumber(names))
 }
 
-// mustReachScript reports whether the sweep compares the values of a parameter, and only the script can use them.
+// mustReachScript reports whether the sweep compares the values of a parameter, and only the script can use them. If the source does not
+// even have its name, it may be a counter of repetitions, or a script without a parser may leave its arguments to an installed package.
 func (f *File) mustReachScript(name string) bool {
-	return f.variesAny([]string{name}) && f.Spec.MustReachScript(name)
+	word := regexp.MustCompile(`(?i)\b` + strings.NewReplacer("-", "[-_]", "_", "[-_]").Replace(regexp.QuoteMeta(name)) + `\b`)
+	mayHaveOtherUse := f.Spec.MayBeCounter(name) || f.script().ReadsNoArguments()
+	return f.variesAny([]string{name}) && f.Spec.MustReachScript(name) && (!mayHaveOtherUse || word.MatchString(f.Program().Text()))
 }
 
 // isVariedInVain reports whether the values of a parameter surely make no difference.

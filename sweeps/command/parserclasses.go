@@ -62,9 +62,17 @@ var (
 	// otherParser matches an ArgumentParser that is subclassed or reads files of arguments, or names the module that it comes from.
 	otherParser = lazyregexp.New(`(?m)\b(\w+)\.ArgumentParser\(|^\s*from\s+(\S+)\s+import\b.*\bArgumentParser\b|\bconfigargparse\b|` +
 		`\bclass \w+\([\w.]*\bArgumentParser\)|\bfromfile_prefix_chars\b`)
-	// parserUser matches a function that gets the parser, and so may add options.
-	parserUser = lazyregexp.New(`\b(\w+)\(\s*(?:\w+=)?\w*parser\s*[,)]`)
+	parserVariable = lazyregexp.New(`\b(\w+)\s*=\s*(?:\w+\.)?ArgumentParser\(`)
 )
+
+// findParserUsers returns the matches of the functions that get a parser, and so may add options.
+func findParserUsers(code string) [][]string {
+	names := `\w*parser`
+	for _, m := range parserVariable().FindAllStringSubmatch(code, -1) {
+		names += "|" + m[1]
+	}
+	return regexp.MustCompile(`\b(\w+)\(\s*(?:\w+=)?(?:`+names+`)\s*[,)]`).FindAllStringSubmatch(code, -1)
+}
 
 // hasExternalParser reports whether code other than argparse and these files takes part in parsing the arguments.
 func hasExternalParser(files []*source) bool {
@@ -77,7 +85,7 @@ func hasExternalParser(files []*source) bool {
 			return !slices.ContainsFunc(files, func(f *source) bool { return strings.Contains(f.text, "def "+m[1]+"(") })
 		}
 		if slices.ContainsFunc(otherParser().FindAllStringSubmatch(s.code(), -1), isOther) ||
-			slices.ContainsFunc(parserUser().FindAllStringSubmatch(s.code(), -1), isUndefined) {
+			slices.ContainsFunc(findParserUsers(s.code()), isUndefined) {
 			return true
 		}
 	}

@@ -16,7 +16,6 @@ type SavedPath struct {
 	Switch  string // the option without which the script does not save it; mostly empty
 	// IsOnlyCreated says that only makedirs names it, as it also does for the directory of a download.
 	IsOnlyCreated bool
-	Literals      []string // the paths at or below it that calls save to, as far as they have no varying part
 }
 
 // saveFunction matches the beginning of any call that saves, wherever its path is.
@@ -25,7 +24,7 @@ const saveFunction = `(?:save|dump)\w*\(`
 var (
 	// saveCall matches a call that saves a model, with the literal, the variable or the option that begins its path.
 	saveCall = lazyregexp.New(`(?:(?:torch\.save|joblib\.dump|save_file)\((?:[^(){}]|\([^()]*\)|\{[^{}]*\})*?,|\.save_(?:pretrained|weights|model)\(|model\.save\(|` +
-		`\b(?:output_dir|dirpath)=|\bmakedirs\()\s*(?:os\.path\.join\(|(?:pathlib\.)?Path\()?\s*(?:f?["']([^"'\n]+)["']|(\w+)\s*[,)/]|(?:\w+\.)+(\w+)\s*[,)/+])`)
+		`\b(?:output_dir|dirpath)=|\bmakedirs\()\s*(?:os\.path\.(?:join|expanduser)\(|(?:pathlib\.)?Path\()?\s*(?:f?["']([^"'\n]+)["']|(\w+)\s*[,)/]|(?:\w+\.)+(\w+)\s*[,)/+])`)
 	// literalPath matches a variable that begins with a literal.
 	literalPath = lazyregexp.New(`(?m)^\s*(\w+)\s*=\s*(?:os\.path\.join\(|(?:pathlib\.)?Path\()?f?["']([^"'\n]+)["']`)
 	formatField = lazyregexp.New(`\{[^{}]*\}|%[\d.]*[sdfg]`)
@@ -50,14 +49,14 @@ func MaySaveModel(files []Source) bool {
 }
 
 // possibleLoad matches what may read a model, or look whether there is one. A call has its name.
-var possibleLoad = lazyregexp.New(`(?i)\w*load\w*\(|from_pretrained|resum|restore|ckpt_path|exists\(|is_?file\(|\.read\w*\(|subprocess|os\.system|runpy|import_module|instantiate\(`)
+var possibleLoad = lazyregexp.New(`(?i)(?:\w+\.)?\w*load\w*\(|from_pretrained|resum|restore|ckpt_path|exists\(|is_?file\(|\.read\w*\(|subprocess|os\.system|runpy|import_module|instantiate\(`)
 
 // MayLoadModel reports whether a program may read a model that it has saved before. Only Python source can show that it does not.
 func MayLoadModel(files []Source) bool {
 	isPython := func(f Source) bool { return path.Ext(f.Name) == ".py" }
 	return !slices.ContainsFunc(files, isPython) || slices.ContainsFunc(files, func(f Source) bool {
 		uses := possibleLoad().FindAllString(irrelevantCode().ReplaceAllString(string(f.Text), ""), -1)
-		return slices.ContainsFunc(uses, func(use string) bool { return !IsDataName(use) })
+		return slices.ContainsFunc(uses, func(use string) bool { return !IsDataName(use) && !loadsConfig().MatchString(use) })
 	})
 }
 
@@ -72,8 +71,8 @@ func onlyCreates(call string) bool { return strings.HasPrefix(call, "makedirs") 
 // IsDataName reports whether a name is that of a dataset or a cache, which trials are meant to share.
 func IsDataName(name string) bool { return dataName().MatchString(name) }
 
-// SavedPaths returns the top-level paths to which a program's source saves by a fixed name.
-func SavedPaths(source string) (paths []SavedPath) {
+// savedLiterals returns what each save call of a program's source shows of its path, with * for the parts that vary.
+func savedLiterals(source string) (paths []SavedPath) {
 	source = irrelevantCode().ReplaceAllString(source, "")
 	variables := map[string]string{}
 	for _, m := range literalPath().FindAllStringSubmatch(source, -1) {
@@ -82,24 +81,36 @@ func SavedPaths(source string) (paths []SavedPath) {
 	for _, at := range saveCall().FindAllStringIndex(source, -1) {
 		m := saveCall().FindStringSubmatch(source[at[0]:at[1]])
 		literal, variable := m[1], m[2] // at most one of them is set
-		parts := strings.Split(path.Clean(formatField().ReplaceAllString(literal+variables[variable], "*")), "/")
+		saved := SavedPath{Pattern: path.Clean(formatField().ReplaceAllString(literal+variables[variable], "*")), IsOnlyCreated: onlyCreates(m[0])}
+		line := strings.LastIndexByte(source[:at[0]], '\n') + 1
+		if condition := onRequest().FindStringSubmatch(source[max(line-200, 0):line]); condition != nil {
+			saved.Switch = condition[1]
+		}
+		paths = append(paths, saved)
+	}
+	return paths
+}
+
+// FixedSavedPaths returns the whole paths to which every run of a program's source saves, also outside the project.
+func FixedSavedPaths(source string) []SavedPath {
+	return slices.DeleteFunc(savedLiterals(source), func(p SavedPath) bool {
+		return p.IsOnlyCreated || p.Pattern == "." || strings.Contains(p.Pattern, "*") || IsDataName(path.Base(p.Pattern))
+	})
+}
+
+// SavedPaths returns the top-level paths to which a program's source saves by a fixed name.
+func SavedPaths(source string) (paths []SavedPath) {
+	for _, saved := range savedLiterals(source) {
+		parts := strings.Split(saved.Pattern, "/")
 		top := max(slices.IndexFunc(parts, func(part string) bool { return part != ".." }), 0)
-		saved := SavedPath{Pattern: path.Join(parts[:top+1]...), IsOnlyCreated: onlyCreates(m[0])}
+		saved.Pattern = path.Join(parts[:top+1]...)
 		isUnknown := parts[top] == "" || strings.ContainsAny(parts[top][:1], "*.~$") || strings.ContainsAny(saved.Pattern, `{[\:,`) || strings.Contains(saved.Pattern, "**")
 		if isUnknown || IsDataName(saved.Pattern) {
 			continue
 		}
-		if whole := path.Join(parts...); !saved.IsOnlyCreated && !strings.Contains(whole, "*") {
-			saved.Literals = []string{whole}
-		}
 		if i := slices.IndexFunc(paths, func(p SavedPath) bool { return p.Pattern == saved.Pattern }); i >= 0 {
-			paths[i].Literals = append(paths[i].Literals, saved.Literals...)
 			paths[i].IsOnlyCreated = paths[i].IsOnlyCreated && saved.IsOnlyCreated
 			continue
-		}
-		line := strings.LastIndexByte(source[:at[0]], '\n') + 1
-		if condition := onRequest().FindStringSubmatch(source[max(line-200, 0):line]); condition != nil {
-			saved.Switch = condition[1]
 		}
 		paths = append(paths, saved)
 	}

@@ -7,11 +7,11 @@ import (
 
 func TestSavedPaths(t *testing.T) {
 	for source, want := range map[string]string{
-		`torch.save({"a": net.state_dict(), "b": 1}, f"./checkpoints/{epoch}.pt")`:        "[{checkpoints  false []}]",
-		`torch.save(net.state_dict(), "model_%d.pt" % epoch)`:                             "[{model_*.pt  false []}]",
-		"OUT = Path('../results')\njoblib.dump(model, OUT / 'm.pkl')":                     "[{../results  false [../results]}]",
-		"if args.save:\n    torch.save(net, 'net.pt')":                                    "[{net.pt save false [net.pt]}]",
-		`os.makedirs("a"); os.makedirs("b"); torch.save(net, "b/m.pt")`:                   "[{a  true []} {b  false [b/m.pt]}]",
+		`torch.save({"a": net.state_dict(), "b": 1}, f"./checkpoints/{epoch}.pt")`:        "[{checkpoints  false}]",
+		`torch.save(net.state_dict(), "model_%d.pt" % epoch)`:                             "[{model_*.pt  false}]",
+		"OUT = Path('../results')\njoblib.dump(model, OUT / 'm.pkl')":                     "[{../results  false}]",
+		"if args.save:\n    torch.save(net, 'net.pt')":                                    "[{net.pt save false}]",
+		`os.makedirs("a"); os.makedirs("b"); torch.save(net, "b/m.pt")`:                   "[{a  true} {b  false}]",
 		`os.makedirs("data"); torch.save(x, "/tmp/m.pt"); torch.save(x, f"{args.out}/m")`: "[]",
 	} {
 		if got := fmt.Sprint(SavedPaths(source)); got != want {
@@ -22,9 +22,10 @@ func TestSavedPaths(t *testing.T) {
 
 func TestWhichScriptsMayLoadAModel(t *testing.T) {
 	for source, want := range map[string]bool{
-		"net.load_state_dict(torch.load(path))":                   true,
-		"if os.path.exists(path): sys.exit()":                     true,
-		"trainer.train(resume_from_checkpoint=True)":              true,
+		"net.load_state_dict(torch.load(path))":                     true,
+		"if os.path.exists(path): sys.exit()":                       true,
+		"a, b = json.load(f), yaml.safe_load(f)":                    false,
+		"trainer.train(resume_from_checkpoint=True)":                true,
 		"rows = DataLoader(load_dataset(name))\ntorch.save(net, p)": false,
 	} {
 		if got := MayLoadModel([]Source{{"t.py", []byte(source)}}); got != want {

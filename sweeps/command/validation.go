@@ -47,6 +47,9 @@ func (p *Program) IsFullyKnown() bool {
 	return !p.IsIncomplete() && (p.showsAllOptions() || p.readsNoArguments || p.ignoresUnknown)
 }
 
+// ReadsNoArguments reports whether the source never looks at the command line.
+func (p *Program) ReadsNoArguments() bool { return p.readsNoArguments }
+
 // showsAllOptions reports whether the program takes only the options that its source shows.
 func (p *Program) showsAllOptions() bool {
 	return p.overrideOption == nil && (p.rejectsUnknown || (p.style == styleDashed && len(p.options) > 0))

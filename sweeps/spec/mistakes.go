@@ -52,15 +52,16 @@ func (list FileErrors) AddedSince(earlier FileErrors) FileErrors {
 }
 
 // isMisspelling reports whether a key is too close to the intended one to be a word of its own. Short keys have many such neighbors, as
-// data has date, and so do the endings of a single word, as settings has setting.
+// data has date, and a single word has its inflections, as settings has setting.
 func isMisspelling(key, intended string) bool {
 	const minLength = 6
 	key = strings.ToLower(key)
 	if len(intended) < minLength || suggest.EditDistance(key, intended) > 1 {
 		return false
 	}
-	hasOtherEnding := key != intended && strings.HasPrefix(key, intended[:len(intended)-1])
-	return !hasOtherEnding || strings.Contains(intended, "_")
+	stem, last := intended[:len(intended)-1], key[len(key)-1:]
+	isInflected := key+"s" == intended || (key != intended && strings.HasPrefix(key, stem) && strings.Contains("sdr", last))
+	return !isInflected || strings.Contains(intended, "_")
 }
 
 var (
@@ -110,3 +111,6 @@ func (s *Spec) MustReachScript(name string) bool {
 	mayBeLabel := slices.ContainsFunc(s.Space.params, func(p *param) bool { return p.name() == name && (p.zipRow != nil || len(p.includeValues) > 0) })
 	return !countsRepetitions && !isMacro && !mayBeLabel && !s.Space.IsConstrained(name)
 }
+
+// MayBeCounter reports whether the values of a parameter count from 0 or 1.
+func (s *Spec) MayBeCounter(name string) bool { return isCounterSequence(s.Space.ListedValues(name)) }

@@ -13,6 +13,7 @@ func TestMistakesRefuseOnlyANewSweep(t *testing.T) {
 		"metric: {name: loss, goal: minimize, mode: max}":        "metric: {name: loss, goal: maximize}",
 		"metric: {name: loss, gaol: maximize}":                   `did you mean "goal"?`,
 		"ouputs: [out]":                                          `did you mean "outputs"?`,
+		"metrik: {name: loss}":                                   `did you mean "metric"?`,
 		"timout: 1h":                                             `did you mean "timeout"?`,
 		"run_caps: 5":                                            `did you mean "run_cap"?`,
 		loss + "early_terminate: {type: median, min_itr: 3}":     `did you mean "min_iter"?`,

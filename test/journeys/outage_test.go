@@ -100,6 +100,11 @@ func TestASecondChanceEqualsAPlainRun(t *testing.T) {
 	laptop.write("project/s.yaml", sweep)
 	laptop.run("swath run s.yaml --slots 1").Want(t, 1).WantStdout(t, "2 finished, 1 failed", "best trial: 0").WantStderr(t, "gets no second chance", "outputs: [")
 
+	laptop.write("project/resuming.py", strings.ReplaceAll(resumingScript, "runs/x{x}", "{sys.argv[3]}"))
+	laptop.write("project/s.yaml", strings.Replace(sweep, "]", ", --output_dir, '../scratch/${sweep}-${index}']", 1))
+	laptop.run("rm ~/crashed? && swath run s.yaml --slots 1").Want(t, 1).WantStdout(t, "2 finished, 1 failed", "best trial: 0")
+
+	laptop.write("project/resuming.py", resumingScript)
 	laptop.write("project/s.yaml", sweep+"outputs: [runs]\n")
 	laptop.ok("rm ~/crashed? && swath run s.yaml --slots 1").WantStdout(t, "3 finished", "best trial: 0")
 }

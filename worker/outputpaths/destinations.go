@@ -1,6 +1,7 @@
 package outputpaths
 
 import (
+	"cmp"
 	"fmt"
 	"io/fs"
 	"os"
@@ -14,60 +15,55 @@ import (
 	"swath/sweeps/command"
 )
 
-// Destination is an existing file or directory to which all trials write, according to an output option or a save call.
+// Destination is an existing file or directory to which trials write, according to an output option or a save call.
 type Destination struct {
 	Path   string
 	Option command.PathSetting // empty for a save call
-	// IsAbsolute says that the script gets an absolute path, which leads past a view.
+	// IsAbsolute says that the script uses an absolute path, which leads past a view.
 	IsAbsolute bool
+
+	inputs []string // below Path
 }
 
-// Destinations returns the places where the trials of a sweep may replace the user's models.
-func (p Project) Destinations(sweepName string) (all []Destination) {
-	for _, s := range p.settings {
-		written, isFixed := expandConstants(s.Path, sweepName)
-		isUsed := s.IsSaved || (s.IsOutput && s.Source != "") // many scripts use a default only on request
-		place := p.absolutePath(written)
-		if !isUsed || !isFixed || !fileio.Exists(place) {
-			continue
-		}
-		places := []string{place}
-		if p.isCommonDir(place) {
-			places = p.modelsSavedIn(place)
+// Destinations returns the places where trials may replace models. It leaves out a path with a macro that has no value in macros.
+func (p Project) Destinations(macros command.Names) (all []Destination) {
+	add := func(written string, option command.PathSetting, isWhole bool) {
+		places := []string{p.absolutePath(written)}
+		if !fileio.IsFile(places[0]) && (!isWhole || !fileio.IsDir(places[0]) || p.isCommonDir(places[0])) {
+			places = p.modelsSavedIn(places[0])
 		}
 		for _, place := range places {
-			all = append(all, Destination{Path: place, Option: s, IsAbsolute: filepath.IsAbs(written) || strings.HasPrefix(written, "~/")})
+			all = append(all, Destination{
+				Path: place, Option: option, IsAbsolute: filepath.IsAbs(written) || strings.HasPrefix(written, "~/"),
+				inputs: p.inputsBelow(place, func(input string) bool { return input != place }),
+			})
 		}
 	}
-	for _, saved := range command.SavedPaths(p.source) {
-		if saved.Switch != "" && !p.isSet(saved.Switch) {
-			continue
+	for _, s := range p.settings {
+		written, isKnown := expandPath(s.Path, macros)
+		isUsed := s.IsSaved || (s.IsOutput && s.Source != "") // many scripts use a default only on request
+		mayBeOutputDir := command.NamesOutput(s.Name, written+"/") && fileio.IsDir(p.absolutePath(written))
+		if isKnown && (isUsed || mayBeOutputDir) {
+			add(written, s, isUsed)
 		}
-		for _, literal := range saved.Literals {
-			places := p.modelsSavedIn(p.absolutePath(literal))
-			if fileio.IsFile(p.absolutePath(literal)) {
-				places = []string{p.absolutePath(literal)}
-			}
-			for _, place := range places {
-				all = append(all, Destination{Path: place})
-			}
+	}
+	for _, saved := range command.FixedSavedPaths(p.source) {
+		if saved.Switch == "" || p.isSet(saved.Switch) {
+			add(saved.Pattern, command.PathSetting{}, false)
 		}
 	}
 	return all
 }
 
-// expandConstants replaces the variables and macros of a path, and reports whether they are the same in all trials.
-func expandConstants(path, sweepName string) (expanded string, isFixed bool) {
-	isFixed = true
+// expandPath replaces the macros and variables of a path, and reports whether all have a value.
+func expandPath(path string, macros command.Names) (expanded string, isKnown bool) {
+	isKnown = true
 	expanded = os.Expand(path, func(name string) string {
-		if name == "sweep" {
-			return sweepName
-		}
-		value := os.Getenv(name[strings.IndexByte(name, ':')+1:]) // as in ${envvar:SCRATCH}
-		isFixed = isFixed && value != ""
+		value := cmp.Or(macros[name], os.Getenv(name[strings.IndexByte(name, ':')+1:])) // as in ${envvar:SCRATCH}
+		isKnown = isKnown && value != ""
 		return value
 	})
-	return expanded, isFixed
+	return expanded, isKnown
 }
 
 // isCommonDir reports whether most of a directory has nothing to do with the script: it has the project or the user's home, or is like /tmp.
@@ -84,27 +80,37 @@ var libraryModelName = lazyregexp.New(`^(?:pytorch_|adapter_)?model[-.]`)
 func (p Project) modelsSavedIn(dir string) []string {
 	return filesIn(dir, func(file string) bool {
 		name := filepath.Base(file)
-		return IsModel(file) && (libraryModelName().MatchString(name) || command.SavesFile(p.source, name))
+		return (IsModel(file) && libraryModelName().MatchString(name)) || ((IsModel(file) || HasModelFormat(file)) && command.SavesFile(p.source, name))
 	})
 }
 
-// MayReplace reports whether a model is at a destination, and is not merely an input there.
+// MayReplace reports whether trials may replace a model at a destination. They leave inputs alone, and the directories of other runs.
 func (p Project) MayReplace(d Destination, model string) bool {
 	if !fileio.Contains(d.Path, model) {
 		return false
 	}
+	isHidden := !d.IsAbsolute && p.Outputs.Covers(p.name(model))
+	if isHidden || (!IsModel(model) && !HasModelFormat(model)) {
+		return false
+	}
+	for dir := filepath.Dir(model); model != d.Path && dir != d.Path; dir = filepath.Dir(dir) {
+		if name := filepath.Base(dir); !strings.HasPrefix(name, "checkpoint") && !p.hasFixedName(name) {
+			return false
+		}
+	}
 	if d.Option == (command.PathSetting{}) || command.SavesFile(p.source, filepath.Base(model)) {
 		return true
 	}
-	isInput := slices.ContainsFunc(p.inputsBelow(d.Path, func(string) bool { return true }), func(input string) bool {
-		return input != d.Path && fileio.Contains(input, model)
-	})
-	return d.Option.IsSureOutput() && !isInput
+	isInput := slices.ContainsFunc(d.inputs, func(input string) bool { return fileio.Contains(input, model) })
+	return d.Option.IsSureOutput() && !isInput && (IsModel(model) || model == d.Path)
 }
 
 // RemedyForDestination returns the fix that keeps the trials away from some models. A path of its own keeps them on the disk that the user chose.
 func (p Project) RemedyForDestination(d Destination, models []string) string {
 	s := d.Option
+	if s.Path == "" && d.IsAbsolute {
+		return checkpointDirRemedy
+	}
 	if s.Path == "" || (!d.IsAbsolute && fileio.Contains(p.Root, d.Path) && !p.lacksView()) {
 		return p.Remedy(models...)
 	}

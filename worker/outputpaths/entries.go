@@ -174,9 +174,14 @@ func (p Project) pattern(file string) string {
 
 // NumberWildcardPattern returns the pattern of a path with any numbers in place of its own: run3/net.h5 gives run[0-9]*/net.h5.
 func NumberWildcardPattern(name string) string {
-	extension := path.Ext(name)
-	if strings.IndexFunc(extension, unicode.IsLetter) != 1 { // the .1 of lr0.1 is none
-		extension = ""
-	}
+	extension := extensionOf(name)
 	return number().ReplaceAllString(sweeps.LiteralPattern(strings.TrimSuffix(name, extension)), "[0-9]*") + sweeps.LiteralPattern(extension)
+}
+
+// extensionOf is [path.Ext], except that the .1 of lr0.1 is none.
+func extensionOf(name string) string {
+	if extension := path.Ext(name); strings.IndexFunc(extension, unicode.IsLetter) == 1 {
+		return extension
+	}
+	return ""
 }

@@ -2,6 +2,7 @@ package outputpaths
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -164,12 +165,12 @@ func (p Project) storedModels(written []string) []string {
 func (p Project) hasFixedName(file string) bool {
 	const numberOrField = `(?:[\d._:e-]|\{[^{}]*\}|%[\d.]*[sdfg]|\$\w*|["'] *\+[^+\n]+\+ *["'])+`
 	name := strings.ToValidUTF8(filepath.Base(file), "")
-	parts := number().Split(strings.TrimSuffix(name, filepath.Ext(name)), -1)
+	parts := number().Split(strings.TrimSuffix(name, extensionOf(name)), -1)
 	for i, part := range parts {
 		parts[i] = regexp.QuoteMeta(part)
 	}
-	written := regexp.MustCompile(`["'/= ]` + strings.Join(parts, numberOrField) + `(?:` + regexp.QuoteMeta(filepath.Ext(name)) + `|["'] *\+)`)
-	return written.MatchString(fmt.Sprint(p.source, p.task.Command, p.settings))
+	written := regexp.MustCompile(`["'/= ]` + strings.Join(parts, numberOrField) + `(?:` + cmp.Or(regexp.QuoteMeta(extensionOf(name)), `["'/]`) + `|["'] *\+)`)
+	return nameWord().MatchString(strings.ToLower(name)) && written.MatchString(fmt.Sprint(p.source, p.task.Command, p.settings))
 }
 
 // hasWordsOf reports whether the script could compute a file's name from its source, command and settings, unlike a random name.

@@ -12,6 +12,8 @@ import (
 	"swath/sweeps/command"
 )
 
+const checkpointDirRemedy = "make the script save it in `$SWATH_CHECKPOINT_DIR`, which is separate for each trial"
+
 // Remedy returns the fix that gives each trial its own copy of some files that trials have written.
 func (p Project) Remedy(files ...string) string {
 	var inside []string
@@ -24,7 +26,7 @@ func (p Project) Remedy(files ...string) string {
 		case isMovable:
 			options = append(options, option)
 		default:
-			return "make the script save it in `$SWATH_CHECKPOINT_DIR`, which is separate for each trial"
+			return checkpointDirRemedy
 		}
 	}
 	return p.describeRemedy(p.Entries(inside...), options)
