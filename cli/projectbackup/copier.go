@@ -1,6 +1,7 @@
 package projectbackup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -106,7 +107,8 @@ func (c *copier) copy(ctx context.Context, f file) (isCopied bool, err error) {
 		return false, err
 	}
 	from, to := pathIn(c.root, f.Path), f.copyPath(c.dir)
-	if other := c.shared[sharedFile{from, f.Version}]; other != "" && placeFile(os.Link, other, to) == nil {
+	target := sharedFile{resolveLinks(from), f.Version} // a link in the project may lead to a destination
+	if other := cmp.Or(c.shared[sharedFile{from, f.Version}], c.shared[target]); other != "" && placeFile(os.Link, other, to) == nil {
 		return true, nil
 	}
 	room := c.limit - c.used
@@ -120,7 +122,7 @@ func (c *copier) copy(ctx context.Context, f file) (isCopied bool, err error) {
 	if err != nil && !fileio.Exists(from) { // it was deleted meanwhile
 		return false, nil
 	}
-	c.used += f.Version.Size
+	c.used, c.shared[target] = c.used+f.Version.Size, to
 	return err == nil, err
 }
 

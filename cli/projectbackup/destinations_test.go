@@ -74,6 +74,22 @@ func TestAModelOutsideTakesNoRoomFromTheProject(t *testing.T) {
 	}
 }
 
+func TestAFileWithTwoNamesTakesItsRoomOnce(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	dir, model := f.writeOutside("model.pt")
+	f.link(dir, "ckpt")
+	f.project.Destinations = []string{model}
+	f.take("s1")
+	inside, err := os.Stat(file{Path: "ckpt/model.pt"}.copyPath(f.backupDir("s1")))
+	f.check(err)
+	outside, err := os.Stat(file{Path: model}.copyPath(f.backupDir("s1")))
+	f.check(err)
+	if !os.SameFile(inside, outside) {
+		t.Error("the model was copied twice")
+	}
+}
+
 func TestARemovedSweepKeepsOnlyTheCopiesOfReplacedFiles(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

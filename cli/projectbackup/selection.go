@@ -61,8 +61,8 @@ type priority int
 const (
 	modelAtDestination priority = iota
 	visibleModel
-	modelAtOutsideDestination // it must not take the place of the project's own models
-	hiddenModel               // only an absolute path leads to it
+	otherAtDestination // outside the project, or only possibly a model; it must not take the room of those above
+	hiddenModel        // only an absolute path leads to it
 	possibleModel
 	otherFile
 	outsideFile
@@ -147,14 +147,14 @@ func compareCandidates(a, b candidate) int {
 }
 
 func (c candidate) isAtDestination() bool {
-	return c.priority == modelAtDestination || c.priority == modelAtOutsideDestination
+	return c.priority == modelAtDestination || c.priority == otherAtDestination
 }
 
 func (p Project) priorityOf(root, path string) priority {
 	isOutside, mayBeReplaced := filepath.IsAbs(nameIn(root, path)), p.MayReplace != nil && p.MayReplace(path)
 	switch {
-	case isOutside && mayBeReplaced:
-		return modelAtOutsideDestination
+	case mayBeReplaced && (isOutside || !outputpaths.IsModel(path)):
+		return otherAtDestination
 	case mayBeReplaced:
 		return modelAtDestination
 	case isOutside:

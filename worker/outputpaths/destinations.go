@@ -41,10 +41,9 @@ func (p Project) Destinations(macros command.Names) (all []Destination) {
 	}
 	for _, s := range p.settings {
 		written, isKnown := expandPath(s.Path, macros)
-		isUsed := s.IsSaved || (s.IsOutput && s.Source != "") // many scripts use a default only on request
 		mayBeOutputDir := command.NamesOutput(s.Name, written+"/") && fileio.IsDir(p.absolutePath(written))
-		if isKnown && (isUsed || mayBeOutputDir) {
-			add(written, s, isUsed)
+		if isKnown && (isUsedOutput(s) || mayBeOutputDir) {
+			add(written, s, isUsedOutput(s))
 		}
 	}
 	for _, saved := range command.FixedSavedPaths(p.source) {
@@ -99,10 +98,28 @@ func (p Project) MayReplace(d Destination, model string) bool {
 		}
 	}
 	if d.Option == (command.PathSetting{}) || command.SavesFile(p.source, filepath.Base(model)) {
-		return true
+		return !p.mayBeCache(model)
 	}
 	isInput := slices.ContainsFunc(d.inputs, func(input string) bool { return fileio.Contains(input, model) })
-	return d.Option.IsSureOutput() && !isInput && (IsModel(model) || model == d.Path)
+	return isUsedOutput(d.Option) && d.Option.IsSureOutput() && !isInput && (IsModel(model) || model == d.Path)
+}
+
+// isUsedOutput reports whether a script writes to the path of an option. Many scripts use a default only on request.
+func isUsedOutput(s command.PathSetting) bool { return s.IsSaved || (s.IsOutput && s.Source != "") }
+
+// existenceTest matches the rest of a line that looks whether a file exists, or whether it does not.
+var existenceTest = lazyregexp.New(`(\bnot\s+)?\S*\b(?:exists|isfile|is_file)\(.*`)
+
+// mayBeCache reports whether the script seems to save a file only if it is missing. Scripts also look for a model in order to resume from it.
+func (p Project) mayBeCache(file string) bool {
+	namesFile := func(test string) bool {
+		return strings.Contains(test, filepath.Base(file)) || slices.ContainsFunc(stringLiteral().FindAllStringSubmatch(p.source, -1), func(m []string) bool {
+			return filepath.Base(m[2]+m[3]) == filepath.Base(file) && m[1] != "" && strings.Contains(test, m[1]) // its variable
+		})
+	}
+	return slices.ContainsFunc(existenceTest().FindAllStringSubmatch(p.source, -1), func(m []string) bool {
+		return !IsModel(file) || (m[1] != "" && namesFile(m[0]))
+	})
 }
 
 // RemedyForDestination returns the fix that keeps the trials away from some models. A path of its own keeps them on the disk that the user chose.

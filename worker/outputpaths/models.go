@@ -3,7 +3,6 @@ package outputpaths
 import (
 	"bytes"
 	"cmp"
-	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -166,16 +165,25 @@ func (p Project) hasFixedName(file string) bool {
 	const numberOrField = `(?:[\d._:e-]|\{[^{}]*\}|%[\d.]*[sdfg]|\$\w*|["'] *\+[^+\n]+\+ *["'])+`
 	name := strings.ToValidUTF8(filepath.Base(file), "")
 	parts := number().Split(strings.TrimSuffix(name, extensionOf(name)), -1)
+	if !nameWord().MatchString(strings.ToLower(name)) {
+		return false
+	}
 	for i, part := range parts {
+		if !strings.Contains(p.allText, part) { // faster than the expression
+			return false
+		}
 		parts[i] = regexp.QuoteMeta(part)
 	}
-	written := regexp.MustCompile(`["'/= ]` + strings.Join(parts, numberOrField) + `(?:` + cmp.Or(regexp.QuoteMeta(extensionOf(name)), `["'/]`) + `|["'] *\+)`)
-	return nameWord().MatchString(strings.ToLower(name)) && written.MatchString(fmt.Sprint(p.source, p.task.Command, p.settings))
+	pattern := `["'/= ]` + strings.Join(parts, numberOrField) + `(?:` + cmp.Or(regexp.QuoteMeta(extensionOf(name)), `["'/]`) + `|["'] *\+)`
+	if _, isKnown := p.matchesText[pattern]; !isKnown {
+		p.matchesText[pattern] = regexp.MustCompile(pattern).MatchString(p.allText)
+	}
+	return p.matchesText[pattern]
 }
 
 // hasWordsOf reports whether the script could compute a file's name from its source, command and settings, unlike a random name.
 func (p Project) hasWordsOf(file string) bool {
-	text := strings.ToLower(fmt.Sprint(p.source, p.task.Command, p.settings))
+	text := strings.ToLower(p.allText)
 	stem := strings.ToLower(strings.TrimSuffix(filepath.Base(file), filepath.Ext(file)))
 	return !slices.ContainsFunc(nameWord().FindAllString(stem, -1), func(word string) bool { return !strings.Contains(text, word) })
 }

@@ -6,6 +6,7 @@
 package outputpaths
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -31,6 +32,9 @@ type Project struct {
 	program  *command.Program
 	source   string // of the script and its modules
 	settings []command.PathSetting
+	// allText has the source, the command and the settings. matchesText remembers the searches in it, because many runs have names of one pattern.
+	allText     string
+	matchesText map[string]bool
 	// savedExtensions are those of the files that the source saves with PyTorch.
 	savedExtensions []string
 	// maySaveAnywhere says that the script may have saved a model at a path that neither it nor the command shows.
@@ -65,6 +69,7 @@ func Open(dir, root string, task *sweeps.Task, trials ...sweeps.Params) Project 
 			p.Inputs = append(p.Inputs, path)
 		}
 	}
+	p.allText, p.matchesText = fmt.Sprint(p.source, task.Command, p.settings), map[string]bool{}
 	return p
 }
 
