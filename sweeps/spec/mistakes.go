@@ -60,7 +60,7 @@ func isMisspelling(key, intended string) bool {
 		return false
 	}
 	stem, last := intended[:len(intended)-1], key[len(key)-1:]
-	isInflected := key+"s" == intended || (key != intended && strings.HasPrefix(key, stem) && strings.Contains("sdr", last))
+	isInflected := key+"s" == intended || (key != intended && strings.HasPrefix(key, stem) && strings.ContainsAny(last, "sdr"))
 	return !isInflected || strings.Contains(intended, "_")
 }
 
