@@ -126,6 +126,7 @@ func (a *Loader) proposeSweepFile(ctx context.Context, program string, typed *ty
 	if err := change.apply(); err != nil {
 		return "", nil, err
 	}
+	code.ForgetSources()
 	return file, source, writeNewFile(file, source)
 }
 
