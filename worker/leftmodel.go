@@ -25,7 +25,7 @@ func (at *attempt) leftModelHint(out sweeps.Outcome, read exec.Position) (hint s
 	if !mayHaveTrained || !command.MayLoadModel(openProgram(run.Dir, at.task).Sources()) {
 		return hint
 	}
-	project := at.outputPaths(run.Dir)
+	project := outputpaths.OpenForDestinations(run.Dir, at.projectRoot(run.Dir), at.task, at.start.Params)
 	model := at.findNewModel(project)
 	if model == "" {
 		return hint

@@ -26,7 +26,7 @@ func (f *File) backUpProject(ctx context.Context, homeDir string, id sweeps.Swee
 	workDir, _ := filepath.Abs(f.WorkDir) // without a working directory, nothing is found
 	sweepFile, _ := filepath.Abs(f.Path)
 	task, backups := f.Spec.Task(), projectbackup.Open(homeDir)
-	project := outputpaths.Open(workDir, code.RepositoryOf(workDir), task, f.firstParams()...)
+	project := outputpaths.OpenForDestinations(workDir, code.RepositoryOf(workDir), task, f.firstParams()...)
 	destinations, paths := f.sharedDestinations(project, cmp.Or(name, f.Spec.Name)), []string(nil)
 	for _, d := range destinations {
 		paths = append(paths, d.Path)

@@ -43,12 +43,26 @@ type Project struct {
 
 // Open reads the script and the config files of a task. trials are the parameters of its first trials.
 func Open(dir, root string, task *sweeps.Task, trials ...sweeps.Params) Project {
+	return open(dir, root, task, trials, (*code.Program).Text)
+}
+
+// OpenForDestinations is like [Open], but does not search a compiled program for save calls. It has none, and the search would take seconds.
+func OpenForDestinations(dir, root string, task *sweeps.Task, trials ...sweeps.Params) Project {
+	return open(dir, root, task, trials, func(script *code.Program) string {
+		if slices.ContainsFunc(script.Sources(), func(s command.Source) bool { return command.IsBinary(s.Text) }) {
+			return ""
+		}
+		return script.Text()
+	})
+}
+
+func open(dir, root string, task *sweeps.Task, trials []sweeps.Params, sourceOf func(*code.Program) string) Project {
 	expanded := *task
 	expanded.Command = code.CommandWords(dir, task)
 	script := code.Open(dir, expanded.Command)
 	p := Project{
 		Dir: dir, Root: root, Outputs: task.Outputs,
-		task: task, program: code.MacroValues(dir, task).Program, source: script.Text(),
+		task: task, program: code.MacroValues(dir, task).Program, source: sourceOf(script),
 	}
 	p.savedExtensions = command.TorchSavedExtensions(p.source)
 	var first sweeps.Params
