@@ -265,7 +265,7 @@ func (r *run) checkExport() {
 func (r *run) checkRemoval() {
 	r.whileWaiting = func() {}
 	r.must("rm s --yes")
-	r.releaseUserFiles()
+	r.checkCopies()
 	r.must("rm copy --yes")
 	r.checkHandoversAreRemoved()
 	// The coordinator keeps the .part file of an interrupted upload for a day, so the pattern matches only digests.

@@ -127,10 +127,7 @@ func (r *run) checkUserFiles() {
 func (r *run) checkReplacedFiles() {
 	replaced := r.replacedFiles()
 	status := strings.Join(strings.Fields(r.query("status s")), " ")
-	if kept := slices.Sorted(maps.Keys(r.backedUpFiles())); !slices.Equal(kept, replaced) {
-		r.t.Errorf("the home has copies of %q, want %q", kept, replaced)
-	}
-	r.checkUserFiles()
+	r.checkCopies()
 	_, note, _ := strings.Cut(status, "replaced or deleted")
 	listed, _, _ := strings.Cut(note, "the versions from before the sweep")
 	for name := range r.userFiles.protected {
@@ -144,11 +141,10 @@ func (r *run) checkReplacedFiles() {
 	r.t.Logf("%d of the user's files were replaced, and have a copy", len(replaced))
 }
 
-// releaseUserFiles is called after rm, which deletes the copies.
-func (r *run) releaseUserFiles() {
-	clear(r.userFiles.protected)
-	if copies := r.backedUpFiles(); len(copies) > 0 {
-		r.t.Errorf("copies of the user's files remain after rm: %q", copies)
+// checkCopies checks that the home has copies of exactly the replaced files. That holds from the sweep's end on, also after rm.
+func (r *run) checkCopies() {
+	if kept, replaced := slices.Sorted(maps.Keys(r.backedUpFiles())), r.replacedFiles(); !slices.Equal(kept, replaced) {
+		r.t.Errorf("the home has copies of %q, want %q", kept, replaced)
 	}
 	r.checkUserFiles()
 }
