@@ -17,8 +17,8 @@ import (
 func (s Store) Renew(ctx context.Context, sw *sweeps.Sweep, isInterrupted bool, listTrials func(visit func(*sweeps.Trial) bool) error) error {
 	dir := s.backupDir(sw.ID)
 	m, err := readManifest(dir)
-	if err != nil || !hasStopped(sw, isInterrupted) {
-		return nil // the sweep has no backup, or its trials are changing the files
+	if err != nil || m.IsReleased || !hasStopped(sw, isInterrupted) {
+		return nil // the sweep has no backup, has lost it when it was removed, or its trials are changing the files
 	}
 	stop, wasKilled := slices.MaxFunc([]time.Time{m.StartTime, m.StopTime}, time.Time.Compare), false
 	err = listTrials(func(t *sweeps.Trial) bool {

@@ -231,7 +231,7 @@ func (r *run) removeAndRestore(step) {
 	for range 4 { // rm refuses a sweep whose trials are still stopping
 		r.checkRetention()
 		if r.try("rm s --yes").Code == 0 {
-			r.checkCopies()
+			r.releaseUserFiles()
 			r.heal()
 			r.check(os.RemoveAll(r.path("backup")))
 			r.rollBack(r.restoreTo(r.path("backup")))

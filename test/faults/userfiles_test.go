@@ -148,3 +148,10 @@ func (r *run) checkCopies() {
 	}
 	r.checkUserFiles()
 }
+
+// releaseUserFiles is called after rm. If the sweep is restored, only the files that already have a copy stay protected.
+func (r *run) releaseUserFiles() {
+	r.checkCopies()
+	replaced := r.replacedFiles()
+	maps.DeleteFunc(r.userFiles.protected, func(name, _ string) bool { return !slices.Contains(replaced, name) })
+}
