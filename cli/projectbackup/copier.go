@@ -107,12 +107,15 @@ func (c *copier) copy(ctx context.Context, f file) (isCopied bool, err error) {
 		return false, err
 	}
 	from, to := pathIn(c.root, f.Path), f.copyPath(c.dir)
-	target := sharedFile{resolveLinks(from), f.Version} // a link in the project may lead to a destination
+	target, isLarge := sharedFile{from, f.Version}, f.Version.Size > c.limit/100
+	if isLarge { // a link in the project may lead to a destination; for small files, looking costs more than a second copy
+		target.path = resolveLinks(from)
+	}
 	if other := cmp.Or(c.shared[sharedFile{from, f.Version}], c.shared[target]); other != "" && placeFile(os.Link, other, to) == nil {
 		return true, nil
 	}
 	room := c.limit - c.used
-	if isLarge := f.Version.Size > c.limit/100; isLarge {
+	if isLarge {
 		room -= c.limit / 10 // for the small results that follow
 	}
 	if f.Version.Size > room || !isReadable(from) {

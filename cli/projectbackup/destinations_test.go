@@ -78,6 +78,7 @@ func TestAFileWithTwoNamesTakesItsRoomOnce(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	dir, model := f.writeOutside("model.pt")
+	f.check(os.Truncate(model, maxSize/50))
 	f.link(dir, "ckpt")
 	f.project.Destinations = []string{model}
 	f.take("s1")

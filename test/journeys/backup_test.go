@@ -205,12 +205,10 @@ func TestASubmittedSweepOverwritesTheUsersFiles(t *testing.T) {
 		laptop.wantCopiesOfReplacedFiles(c.home)
 
 		removed := laptop.ok("rm tables/my* && swath rm --yes " + c.sweep + c.flags + " && cp ~/mine/my* tables")
-		if !strings.Contains(harness.JoinWrappedLines(removed.Err), "(tables/my scores.csv)") {
+		if !strings.Contains(harness.JoinWrappedLines(removed.Err), "the only earlier versions of tables/my scores.csv") {
 			t.Errorf("rm does not name the deleted table:\n%s", removed.Err)
 		}
-		if copies := laptop.listCopies(c.home); copies != "" {
-			t.Errorf("copies remain after rm %s:\n%s", c.sweep, copies)
-		}
+		laptop.ok("cmp ~/mine/my* " + c.home + "/originals/*/files/tables/my* && rm -r " + c.home + "/originals/*")
 	}
 
 	// Someone else removes a sweep before its submitter has seen it end.

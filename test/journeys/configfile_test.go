@@ -44,9 +44,10 @@ func TestAConfigAtAFixedPath(t *testing.T) {
 	}
 	laptop.ok("python3 ~/clutter.py && git init -q")
 	laptop.ok("swath plan sweep.yaml").WantStderr(t, "seems not to read lr, width", `settings: ["config/train.yaml"]`)
+	laptop.run("swath run sweep.yaml --run-cap 2").Want(t, 2).WantStderr(t, `settings: ["config/train.yaml"]`)
 
 	const counted = "strace -f --seccomp-bpf -c -e trace=%%stat -o ~/calls swath run sweep.yaml --run-cap 2 --slots 1 --name "
-	first := laptop.start(counted + "plain")
+	first := laptop.start(counted + "plain --no-check")
 	awaitMessage(t, first, `outputs: ["checkpoints"]`) // while the first trial runs
 	laptop.ok("rm ~/hold")
 	first.Wait().WantStderr(t, "each trial overwrites checkpoints/model.pt", "next:       if the script reads lr, width from config/train.yaml")
