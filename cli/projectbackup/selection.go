@@ -171,12 +171,7 @@ func (p Project) priorityOf(root, path string) priority {
 }
 
 func (p Project) isInput(path string) bool {
-	return slices.ContainsFunc(p.Inputs, func(input string) bool {
-		if !filepath.IsAbs(input) {
-			input = filepath.Join(p.WorkDir, input)
-		}
-		return fileio.Contains(input, path)
-	})
+	return slices.ContainsFunc(p.Inputs, func(input string) bool { return fileio.Contains(pathIn(p.WorkDir, input), path) })
 }
 
 // isSource reports whether a file is source code. NAME.m does not count, because scripts also save models under that name.

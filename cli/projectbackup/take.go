@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"swath/internal/fileio"
@@ -29,14 +30,14 @@ func (s Store) Take(ctx context.Context, id sweeps.SweepID, p Project, isActive 
 		isCopied[f] = true
 	}
 	var unprotected []string
-	earlier := slices.DeleteFunc(s.manifests(), func(other manifest) bool { return other.Root != m.Root })
+	manifests := sync.OnceValue(s.manifests) // most submissions have no gap
 	for _, c := range candidates {
 		if c.priority >= hiddenModel || isCopied[c.file] {
 			continue
 		}
 		unprotected = append(unprotected, c.Path)
-		mayHaveWritten := func(other manifest) bool { return other.wasRunningDuring(c.Version) }
-		if c.isAtDestination() && !slices.ContainsFunc(earlier, mayHaveWritten) {
+		mayHaveWritten := func(other manifest) bool { return other.Root == m.Root && other.wasRunningDuring(c.Version) }
+		if c.isAtDestination() && !slices.ContainsFunc(manifests(), mayHaveWritten) {
 			gaps.AtDestinations = append(gaps.AtDestinations, pathIn(m.Root, c.Path))
 		}
 	}

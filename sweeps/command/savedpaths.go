@@ -42,10 +42,13 @@ var (
 
 // MaySaveModel reports whether a program may write a model. Only Python source can show that it does not.
 func MaySaveModel(files []Source) bool {
-	isPython := func(f Source) bool { return path.Ext(f.Name) == ".py" }
-	return !slices.ContainsFunc(files, isPython) || slices.ContainsFunc(files, func(f Source) bool {
+	return !hasPythonSource(files) || slices.ContainsFunc(files, func(f Source) bool {
 		return possibleSave().Match(reportWrite().ReplaceAll(irrelevantCode().ReplaceAll(f.Text, nil), nil))
 	})
+}
+
+func hasPythonSource(files []Source) bool {
+	return slices.ContainsFunc(files, func(f Source) bool { return path.Ext(f.Name) == ".py" })
 }
 
 // possibleLoad matches what may read a model, or look whether there is one. A call has its name.
@@ -53,8 +56,7 @@ var possibleLoad = lazyregexp.New(`(?i)(?:\w+\.)?\w*load\w*\(|from_pretrained|re
 
 // MayLoadModel reports whether a program may read a model that it has saved before. Only Python source can show that it does not.
 func MayLoadModel(files []Source) bool {
-	isPython := func(f Source) bool { return path.Ext(f.Name) == ".py" }
-	return !slices.ContainsFunc(files, isPython) || slices.ContainsFunc(files, func(f Source) bool {
+	return !hasPythonSource(files) || slices.ContainsFunc(files, func(f Source) bool {
 		uses := possibleLoad().FindAllString(irrelevantCode().ReplaceAllString(string(f.Text), ""), -1)
 		return slices.ContainsFunc(uses, func(use string) bool { return !IsDataName(use) && !loadsConfig().MatchString(use) })
 	})

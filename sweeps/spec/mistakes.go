@@ -19,11 +19,7 @@ func (d *decoder) mistakef(n *yaml.Node, format string, args ...any) {
 
 // downgradeToMistakes turns the errors from index first on into mistakes. effect begins each message.
 func (d *decoder) downgradeToMistakes(first int, effect string) {
-	for _, e := range d.errs[first:] {
-		e.Message = effect + e.Message
-		d.mistakes = append(d.mistakes, e)
-	}
-	d.errs = d.errs[:first]
+	d.mistakes = append(d.mistakes, d.takeErrors(first, effect)...)
 }
 
 // upgradeToMistake turns the warning about a key into a mistake.

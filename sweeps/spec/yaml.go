@@ -88,11 +88,17 @@ func (d *decoder) submitErrorf(n *yaml.Node, format string, args ...any) {
 // downgradeToWarnings turns the errors from index first on into warnings, because W&B runs such a sweep. effect begins each
 // message.
 func (d *decoder) downgradeToWarnings(first int, effect string) {
+	d.warnings = append(d.warnings, d.takeErrors(first, effect)...)
+}
+
+// takeErrors removes the errors from index first on, and returns them with effect at the beginning of each message.
+func (d *decoder) takeErrors(first int, effect string) (taken []*FileError) {
 	for _, e := range d.errs[first:] {
 		e.Message = effect + e.Message
-		d.warnings = append(d.warnings, e)
+		taken = append(taken, e)
 	}
 	d.errs = d.errs[:first]
+	return taken
 }
 
 func positionOf(n *yaml.Node) position { return position{max(n.Line, 1), max(n.Column, 1)} }
