@@ -1177,13 +1177,15 @@ type Task struct {
 	Outputs    []string `protobuf:"bytes,41,rep,name=outputs,proto3" json:"outputs,omitempty"`
 	StartsOver bool     `protobuf:"varint,42,opt,name=starts_over,json=startsOver,proto3" json:"starts_over,omitempty"` // an interrupted trial does not resume, so its checkpoint need not be complete
 	// Compatibility: needed for protocol 1.
-	FinalValues   bool                   `protobuf:"varint,43,opt,name=final_values,json=finalValues,proto3" json:"final_values,omitempty"`   // always true
-	Settings      []string               `protobuf:"bytes,44,rep,name=settings,proto3" json:"settings,omitempty"`                             // config files that have each trial's parameters
-	Sources       *SourceText            `protobuf:"bytes,45,opt,name=sources,proto3" json:"sources,omitempty"`                               // the record that code names, without its text
-	OutputsGuess  string                 `protobuf:"bytes,46,opt,name=outputs_guess,json=outputsGuess,proto3" json:"outputs_guess,omitempty"` // the model from which swath has guessed outputs; empty if the user has written them
-	SweepCreated  *timestamppb.Timestamp `protobuf:"bytes,47,opt,name=sweep_created,json=sweepCreated,proto3" json:"sweep_created,omitempty"` // an older model in the project is the user's
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	FinalValues     bool                   `protobuf:"varint,43,opt,name=final_values,json=finalValues,proto3" json:"final_values,omitempty"`               // always true
+	Settings        []string               `protobuf:"bytes,44,rep,name=settings,proto3" json:"settings,omitempty"`                                         // config files that have each trial's parameters
+	Sources         *SourceText            `protobuf:"bytes,45,opt,name=sources,proto3" json:"sources,omitempty"`                                           // the record that code names, without its text
+	OutputsGuess    string                 `protobuf:"bytes,46,opt,name=outputs_guess,json=outputsGuess,proto3" json:"outputs_guess,omitempty"`             // the model from which swath has guessed outputs; empty if the user has written them
+	SweepCreated    *timestamppb.Timestamp `protobuf:"bytes,47,opt,name=sweep_created,json=sweepCreated,proto3" json:"sweep_created,omitempty"`             // an older model in the project is the user's
+	ReportsModelUse bool                   `protobuf:"varint,48,opt,name=reports_model_use,json=reportsModelUse,proto3" json:"reports_model_use,omitempty"` // the coordinator acts on ModelUse, so a shared model that can become private needs no warning
+	AddedOutputs    []string               `protobuf:"bytes,49,rep,name=added_outputs,json=addedOutputs,proto3" json:"added_outputs,omitempty"`             // the entries of outputs that swath has added, because trials shared a model there
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Task) Reset() {
@@ -1447,6 +1449,20 @@ func (x *Task) GetSweepCreated() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *Task) GetReportsModelUse() bool {
+	if x != nil {
+		return x.ReportsModelUse
+	}
+	return false
+}
+
+func (x *Task) GetAddedOutputs() []string {
+	if x != nil {
+		return x.AddedOutputs
+	}
+	return nil
+}
+
 // Start tells the worker to run an attempt. The worker writes the attempt and its task to disk, or
 // hands them to its keeper, before the process starts. It ignores a repeated Start of an attempt that
 // it holds.
@@ -1482,7 +1498,10 @@ type Start struct {
 	// if the project directory has vanished.
 	RetriesCrashes bool `protobuf:"varint,42,opt,name=retries_crashes,json=retriesCrashes,proto3" json:"retries_crashes,omitempty"`
 	// during_outage says that the sweep waits for the end of an outage. Unless the attempt finishes, it does not reset the worker's idle time.
-	DuringOutage  bool `protobuf:"varint,43,opt,name=during_outage,json=duringOutage,proto3" json:"during_outage,omitempty"`
+	DuringOutage bool `protobuf:"varint,43,opt,name=during_outage,json=duringOutage,proto3" json:"during_outage,omitempty"`
+	// code_renewed is when a user last gave a command that takes the code as it is. In a local run, earlier edits apply, and later ones do not.
+	CodeRenewed   *timestamppb.Timestamp `protobuf:"bytes,44,opt,name=code_renewed,json=codeRenewed,proto3" json:"code_renewed,omitempty"`
+	OnlyFailures  bool                   `protobuf:"varint,45,opt,name=only_failures,json=onlyFailures,proto3" json:"only_failures,omitempty"` // trials of the sweep have failed, and none has finished, so an edit of the code is a fix
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1625,6 +1644,20 @@ func (x *Start) GetRetriesCrashes() bool {
 func (x *Start) GetDuringOutage() bool {
 	if x != nil {
 		return x.DuringOutage
+	}
+	return false
+}
+
+func (x *Start) GetCodeRenewed() *timestamppb.Timestamp {
+	if x != nil {
+		return x.CodeRenewed
+	}
+	return nil
+}
+
+func (x *Start) GetOnlyFailures() bool {
+	if x != nil {
+		return x.OnlyFailures
 	}
 	return false
 }
@@ -2140,7 +2173,8 @@ type Run struct {
 	Env           []string    `protobuf:"bytes,13,rep,name=env,proto3" json:"env,omitempty"`
 	Python        string      `protobuf:"bytes,14,opt,name=python,proto3" json:"python,omitempty"` // the attempt's Python interpreter; empty if there is none, or it is not known
 	Files         *RunFiles   `protobuf:"bytes,15,opt,name=files,proto3" json:"files,omitempty"`
-	Texts         *SourceText `protobuf:"bytes,16,opt,name=texts,proto3" json:"texts,omitempty"` // the record that files.texts names; only from a worker
+	Texts         *SourceText `protobuf:"bytes,16,opt,name=texts,proto3" json:"texts,omitempty"`       // the record that files.texts names; only from a worker
+	Packages      string      `protobuf:"bytes,17,opt,name=packages,proto3" json:"packages,omitempty"` // the installed packages that the program imports, as NAME==VERSION, sorted and separated by spaces
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2285,6 +2319,13 @@ func (x *Run) GetTexts() *SourceText {
 		return x.Texts
 	}
 	return nil
+}
+
+func (x *Run) GetPackages() string {
+	if x != nil {
+		return x.Packages
+	}
+	return ""
 }
 
 // RunFiles says which files an attempt found, as the differences from a SourceText of its sweep.
@@ -3033,7 +3074,7 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\asilence\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\asilence\"X\n" +
 	"\x05Usage\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12'\n" +
-	"\x06points\x18\x02 \x03(\v2\x0f.swath.v1.PointR\x06points\"\x8e\t\n" +
+	"\x06points\x18\x02 \x03(\v2\x0f.swath.v1.PointR\x06points\"\xdf\t\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x1d\n" +
 	"\n" +
@@ -3071,10 +3112,12 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\bsettings\x18, \x03(\tR\bsettings\x12.\n" +
 	"\asources\x18- \x01(\v2\x14.swath.v1.SourceTextR\asources\x12#\n" +
 	"\routputs_guess\x18. \x01(\tR\foutputsGuess\x12?\n" +
-	"\rsweep_created\x18/ \x01(\v2\x1a.google.protobuf.TimestampR\fsweepCreated\x1a6\n" +
+	"\rsweep_created\x18/ \x01(\v2\x1a.google.protobuf.TimestampR\fsweepCreated\x12*\n" +
+	"\x11reports_model_use\x180 \x01(\bR\x0freportsModelUse\x12#\n" +
+	"\radded_outputs\x181 \x03(\tR\faddedOutputs\x1a6\n" +
 	"\bEnvEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9b\x05\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xff\x05\n" +
 	"\x05Start\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12\x19\n" +
 	"\btrial_id\x18\x02 \x01(\tR\atrialId\x12\x1f\n" +
@@ -3095,7 +3138,9 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\breplaced\x18) \x01(\x05R\breplaced\x12,\n" +
 	"\x06shared\x18( \x01(\v2\x14.swath.v1.SharedCopyR\x06shared\x12'\n" +
 	"\x0fretries_crashes\x18* \x01(\bR\x0eretriesCrashes\x12#\n" +
-	"\rduring_outage\x18+ \x01(\bR\fduringOutageJ\x04\b\x04\x10\bJ\x04\b\t\x10\n" +
+	"\rduring_outage\x18+ \x01(\bR\fduringOutage\x12=\n" +
+	"\fcode_renewed\x18, \x01(\v2\x1a.google.protobuf.TimestampR\vcodeRenewed\x12#\n" +
+	"\ronly_failures\x18- \x01(\bR\fonlyFailuresJ\x04\b\x04\x10\bJ\x04\b\t\x10\n" +
 	"R\n" +
 	"sweep_nameR\x06sourceR\x04fileR\bwork_dirR\x04code\"\x13\n" +
 	"\x11RequestFileReport\"\x15\n" +
@@ -3124,7 +3169,7 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\aStarted\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12+\n" +
 	"\x03ago\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x03ago\x12\x1f\n" +
-	"\x03run\x18\x03 \x01(\v2\r.swath.v1.RunR\x03run\"\x8d\x03\n" +
+	"\x03run\x18\x03 \x01(\v2\r.swath.v1.RunR\x03run\"\xa9\x03\n" +
 	"\x03Run\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\acommand\x18\x02 \x03(\tR\acommand\x12\x18\n" +
@@ -3142,7 +3187,8 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x03env\x18\r \x03(\tR\x03env\x12\x16\n" +
 	"\x06python\x18\x0e \x01(\tR\x06python\x12(\n" +
 	"\x05files\x18\x0f \x01(\v2\x12.swath.v1.RunFilesR\x05files\x12*\n" +
-	"\x05texts\x18\x10 \x01(\v2\x14.swath.v1.SourceTextR\x05texts\"\xce\x01\n" +
+	"\x05texts\x18\x10 \x01(\v2\x14.swath.v1.SourceTextR\x05texts\x12\x1a\n" +
+	"\bpackages\x18\x11 \x01(\tR\bpackages\"\xce\x01\n" +
 	"\bRunFiles\x12\x18\n" +
 	"\asources\x18\x01 \x01(\tR\asources\x12.\n" +
 	"\achanges\x18\x02 \x03(\v2\x14.swath.v1.FileChangeR\achanges\x12\x14\n" +
@@ -3320,40 +3366,41 @@ var file_swath_v1_worker_proto_depIdxs = []int32{
 	38, // 54: swath.v1.Start.longest:type_name -> google.protobuf.Duration
 	45, // 55: swath.v1.Start.from:type_name -> swath.v1.Checkpoint
 	46, // 56: swath.v1.Start.shared:type_name -> swath.v1.SharedCopy
-	46, // 57: swath.v1.RequestChunk.copy:type_name -> swath.v1.SharedCopy
-	35, // 58: swath.v1.Stop.ref:type_name -> swath.v1.AttemptRef
-	38, // 59: swath.v1.Stop.wait:type_name -> google.protobuf.Duration
-	35, // 60: swath.v1.Recall.ref:type_name -> swath.v1.AttemptRef
-	35, // 61: swath.v1.Returned.ref:type_name -> swath.v1.AttemptRef
-	35, // 62: swath.v1.Forget.ref:type_name -> swath.v1.AttemptRef
-	35, // 63: swath.v1.Started.ref:type_name -> swath.v1.AttemptRef
-	38, // 64: swath.v1.Started.ago:type_name -> google.protobuf.Duration
-	21, // 65: swath.v1.Started.run:type_name -> swath.v1.Run
-	22, // 66: swath.v1.Run.files:type_name -> swath.v1.RunFiles
-	43, // 67: swath.v1.Run.texts:type_name -> swath.v1.SourceText
-	23, // 68: swath.v1.RunFiles.changes:type_name -> swath.v1.FileChange
-	35, // 69: swath.v1.Points.ref:type_name -> swath.v1.AttemptRef
-	39, // 70: swath.v1.Points.points:type_name -> swath.v1.Point
-	47, // 71: swath.v1.Points.source:type_name -> swath.v1.MetricSource
-	48, // 72: swath.v1.Points.kind:type_name -> swath.v1.LineKind
-	35, // 73: swath.v1.PointsAck.ref:type_name -> swath.v1.AttemptRef
-	35, // 74: swath.v1.LogChunk.ref:type_name -> swath.v1.AttemptRef
-	49, // 75: swath.v1.LogChunk.stream:type_name -> swath.v1.LogStream
-	35, // 76: swath.v1.LogAck.ref:type_name -> swath.v1.AttemptRef
-	49, // 77: swath.v1.LogAck.stream:type_name -> swath.v1.LogStream
-	35, // 78: swath.v1.Exited.ref:type_name -> swath.v1.AttemptRef
-	50, // 79: swath.v1.Exited.outcome:type_name -> swath.v1.Outcome
-	38, // 80: swath.v1.Exited.ran:type_name -> google.protobuf.Duration
-	38, // 81: swath.v1.Exited.ago:type_name -> google.protobuf.Duration
-	21, // 82: swath.v1.Exited.run:type_name -> swath.v1.Run
-	35, // 83: swath.v1.Preparing.ref:type_name -> swath.v1.AttemptRef
-	0,  // 84: swath.v1.WorkerService.Session:input_type -> swath.v1.SessionRequest
-	1,  // 85: swath.v1.WorkerService.Session:output_type -> swath.v1.SessionResponse
-	85, // [85:86] is the sub-list for method output_type
-	84, // [84:85] is the sub-list for method input_type
-	84, // [84:84] is the sub-list for extension type_name
-	84, // [84:84] is the sub-list for extension extendee
-	0,  // [0:84] is the sub-list for field type_name
+	44, // 57: swath.v1.Start.code_renewed:type_name -> google.protobuf.Timestamp
+	46, // 58: swath.v1.RequestChunk.copy:type_name -> swath.v1.SharedCopy
+	35, // 59: swath.v1.Stop.ref:type_name -> swath.v1.AttemptRef
+	38, // 60: swath.v1.Stop.wait:type_name -> google.protobuf.Duration
+	35, // 61: swath.v1.Recall.ref:type_name -> swath.v1.AttemptRef
+	35, // 62: swath.v1.Returned.ref:type_name -> swath.v1.AttemptRef
+	35, // 63: swath.v1.Forget.ref:type_name -> swath.v1.AttemptRef
+	35, // 64: swath.v1.Started.ref:type_name -> swath.v1.AttemptRef
+	38, // 65: swath.v1.Started.ago:type_name -> google.protobuf.Duration
+	21, // 66: swath.v1.Started.run:type_name -> swath.v1.Run
+	22, // 67: swath.v1.Run.files:type_name -> swath.v1.RunFiles
+	43, // 68: swath.v1.Run.texts:type_name -> swath.v1.SourceText
+	23, // 69: swath.v1.RunFiles.changes:type_name -> swath.v1.FileChange
+	35, // 70: swath.v1.Points.ref:type_name -> swath.v1.AttemptRef
+	39, // 71: swath.v1.Points.points:type_name -> swath.v1.Point
+	47, // 72: swath.v1.Points.source:type_name -> swath.v1.MetricSource
+	48, // 73: swath.v1.Points.kind:type_name -> swath.v1.LineKind
+	35, // 74: swath.v1.PointsAck.ref:type_name -> swath.v1.AttemptRef
+	35, // 75: swath.v1.LogChunk.ref:type_name -> swath.v1.AttemptRef
+	49, // 76: swath.v1.LogChunk.stream:type_name -> swath.v1.LogStream
+	35, // 77: swath.v1.LogAck.ref:type_name -> swath.v1.AttemptRef
+	49, // 78: swath.v1.LogAck.stream:type_name -> swath.v1.LogStream
+	35, // 79: swath.v1.Exited.ref:type_name -> swath.v1.AttemptRef
+	50, // 80: swath.v1.Exited.outcome:type_name -> swath.v1.Outcome
+	38, // 81: swath.v1.Exited.ran:type_name -> google.protobuf.Duration
+	38, // 82: swath.v1.Exited.ago:type_name -> google.protobuf.Duration
+	21, // 83: swath.v1.Exited.run:type_name -> swath.v1.Run
+	35, // 84: swath.v1.Preparing.ref:type_name -> swath.v1.AttemptRef
+	0,  // 85: swath.v1.WorkerService.Session:input_type -> swath.v1.SessionRequest
+	1,  // 86: swath.v1.WorkerService.Session:output_type -> swath.v1.SessionResponse
+	86, // [86:87] is the sub-list for method output_type
+	85, // [85:86] is the sub-list for method input_type
+	85, // [85:85] is the sub-list for extension type_name
+	85, // [85:85] is the sub-list for extension extendee
+	0,  // [0:85] is the sub-list for field type_name
 }
 
 func init() { file_swath_v1_worker_proto_init() }
