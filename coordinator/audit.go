@@ -126,6 +126,8 @@ func (c *Coordinator) auditEntryForEvent(state *dispatch.State, ev dispatch.Even
 		return &sweeps.AuditEntry{Command: "edit", Sweep: e.Sweep.ID, Detail: detail}
 	case dispatch.Edit:
 		return &sweeps.AuditEntry{Command: "edit", Sweep: e.Sweep.ID, Detail: describeEdit(e.Sweep.Source, e.Source)}
+	case dispatch.AddOutputs:
+		return &sweeps.AuditEntry{Command: "edit", Sweep: e.Sweep, Detail: fmt.Sprintf("added outputs: [%s]", strings.Join(e.Entries, ", "))}
 	case dispatch.Admit:
 		a := &sweeps.AuditEntry{Command: "drain", Target: string(e.Worker)}
 		if e.Admit {

@@ -15,6 +15,7 @@ type user struct {
 	name           string
 	role           sweeps.Role
 	wantsToConfirm bool // before another user's sweep is changed
+	isAutomatic    bool
 }
 
 type userKey struct{}
@@ -28,6 +29,13 @@ func userOf(ctx context.Context) user {
 // sweeps they may change, and whose secrets they see.
 func WithUser(ctx context.Context, name string, role sweeps.Role) context.Context {
 	return context.WithValue(ctx, userKey{}, user{name: name, role: role})
+}
+
+// swathItself makes the changes that no user has asked for. Its name is for the audit log.
+var swathItself = user{name: "swath", role: sweeps.RoleOwner, isAutomatic: true}
+
+func asSwath(ctx context.Context) context.Context {
+	return context.WithValue(ctx, userKey{}, swathItself)
 }
 
 // WithConfirmation returns a context for the same user, whose changes of another user's sweep give ErrNotOwner, and change nothing.

@@ -12,3 +12,6 @@ type ModelUse struct {
 	UsesCheckpoints bool   `json:"uses_checkpoints,omitempty"` // the script uses its checkpoint directory
 	OnNetworkDisk   bool   `json:"on_network_disk,omitempty"`  // other machines may have the same directory
 }
+
+// hasReads reports whether a model was read while the attempt ran.
+func (u ModelUse) hasReads() bool { return len(u.Loaded)+len(u.ReadBack) > 0 }

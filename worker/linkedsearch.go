@@ -18,8 +18,9 @@ import (
 
 // This file warns of recursive searches that miss files, because a view or a snapshot has links where the project has directories.
 
-// workDirExpression matches the ways in which Python names the working directory.
-const workDirExpression = `(?:\w+\.)?Path(?:\.cwd)?\((?:` + workDirName + `)?\)|` + workDirName
+// workDirExpression matches the ways in which Python names the working directory, or that of the script.
+const workDirExpression = `(?:\w+\.)?Path(?:\.cwd)?\((?:` + workDirName + `)?\)|` + workDirName +
+	`|(?:\w+\.)?Path\(__file__\)(?:\.resolve\(\)|\.absolute\(\))?\.parent|os\.path\.dirname\((?:__file__|os\.path\.\w+\(__file__\))\)`
 
 const workDirName = `["']\./?["']|os\.getcwd\(\)|os\.curdir`
 
@@ -42,14 +43,21 @@ func (at *attempt) warnOfLinkedSubdirs(partial []string) {
 	if len(partial) == 0 {
 		return
 	}
-	text := at.searchableText()
+	if text := describeLinkedSubdirs(at.searchableText(), partial); text != "" {
+		at.program.warn(sweeps.WarnLinkedData, "%s", text)
+	}
+}
+
+// describeLinkedSubdirs returns the warning about a search in a program's text that starts at one of some partial directories; empty for none.
+func describeLinkedSubdirs(text string, partial []string) string {
 	for _, dir := range partial {
 		name := path.Base(dir)
 		if isNamed := regexp.MustCompile(`["'/=]` + regexp.QuoteMeta(strings.ToValidUTF8(name, "?")) + `/?["']`).MatchString(text); isNamed && recursiveSearch().MatchString(text) {
-			at.program.warn(sweeps.WarnLinkedData, "the subdirectories of %s are links in the trial's copy of the project, so os.walk and rglob do not enter them; "+
+			return fmt.Sprintf("the subdirectories of %s are links in the trial's copy of the project, so os.walk and rglob do not enter them; "+
 				"hint: if the script searches that directory, move the code, config files and outputs out of it", name)
 		}
 	}
+	return ""
 }
 
 // warnOfSearchInView warns if one of the first trials runs find, or searches its working directory, and meets links of its view there.

@@ -5,16 +5,26 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"swath/internal/lazyregexp"
 	"swath/internal/plural"
 	"swath/sweeps"
+	"swath/sweeps/command"
 	"swath/worker/sharedfiles"
 )
 
-// watchWrites watches what one of a sweep's first trials writes in its project, from now on.
+// watchWrites watches what one of a sweep's first trials writes in its project, from now on. If the sweep may get more outputs, this worker
+// also watches until some attempts have ended here, and longer once a model was shared, because its path may vary with a parameter.
 func (at *attempt) watchWrites(dir string) {
-	if at.start.Ref.Index < firstTrials && at.task.Trainer == "" && !at.isSecondaryNode() {
+	if at.task.Trainer != "" || at.isSecondaryNode() {
+		return
+	}
+	watched := 4
+	if len(at.task.AddedOutputs) > 0 {
+		watched = 200
+	}
+	if at.start.Ref.Index < firstTrials || (at.task.ReportsModelUse && at.writeWatcherFor(dir).EndedAttempts() < watched) {
 		at.fileWatch = at.writeWatcherFor(dir).Begin(at.start.Ref.TrialKey, at.start.Params)
 	}
 }
@@ -35,6 +45,7 @@ func (at *attempt) writeWatcherFor(dir string) *sharedfiles.Watcher {
 		return sharedfiles.New(sharedfiles.Config{
 			Dir: dir, Root: at.projectRoot(dir), Outputs: at.task.Outputs,
 			SweepLabel: safeName(at.task.Sweep), SweepCreated: at.task.SweepCreated, RunningTrials: running,
+			MayLoadModel: sync.OnceValue(func() bool { return command.MayLoadModel(openProgram(dir, at.task).Sources()) }),
 		})
 	})
 }
@@ -146,7 +157,7 @@ func (at *attempt) savedModelAdvice() string {
 // addSavedFilesNote says in an outcome what the sweep's trials have saved in the project so far. Unlike a hint, the note stays out of the trial's record.
 func (at *attempt) addSavedFilesNote(out *sweeps.Outcome) {
 	run := at.currentProvenance()
-	if run == nil || at.fileWatch == nil || !out.OK() || at.task.SavedFunctionDir() != "" {
+	if run == nil || at.fileWatch == nil || at.start.Ref.Index >= firstTrials || !out.OK() || at.task.SavedFunctionDir() != "" {
 		return
 	}
 	_, names := at.writeWatcherFor(run.Dir).SavedFiles()

@@ -47,7 +47,7 @@ func (at *attempt) enterView(cmd exec.Command) (exec.Command, error) {
 	}
 	at.pooledDir = nil // the view may leave files anywhere in the attempt's directories
 	store := at.uploads.CheckpointDir
-	project := view.Project{Dir: cmd.Dir, Root: at.projectRoot(cmd.Dir), Files: at.agent.provenances.programIn(at, cmd.Dir).Files(), Outputs: at.task.Outputs}
+	project := at.viewProject(cmd.Dir)
 	for _, f := range at.delivery.Files {
 		if f.InPlace {
 			f.Keys = slices.DeleteFunc(slices.Clone(f.Keys), at.values.Program.HasOption)
@@ -90,6 +90,11 @@ func (at *attempt) enterView(cmd exec.Command) (exec.Command, error) {
 	}
 	cmd.Env = slices.Concat(cmd.Env, viewEnv(v, project, append(os.Environ(), cmd.Env...)))
 	return cmd, nil
+}
+
+// viewProject returns what the attempt's view of a working directory shows, apart from its config files.
+func (at *attempt) viewProject(dir string) view.Project {
+	return view.Project{Dir: dir, Root: at.projectRoot(dir), Files: at.agent.provenances.programIn(at, dir).Files(), Outputs: at.task.Outputs}
 }
 
 // uneditedSettings returns the files of settings that get no parameter, but need a copy because they have absolute paths of outputs.
@@ -182,12 +187,13 @@ func (at *attempt) closeView(out sweeps.Outcome) {
 	case err != nil:
 		at.program.warn(sweeps.WarnOutput, "worker %s cannot store all files that the trial wrote, and keeps them in %s: %v",
 			at.agent.cfg.Name, filepath.Dir(at.agent.home.viewDirOf(at.uploads.CheckpointDir)), err)
+	case len(at.task.AddedOutputs) > 0: // the user has not listed them, and modelUse checks that they work
 	case at.view.HasLeakedOutputs():
 		at.program.warn(sweeps.WarnNotPrivate, "a path of outputs (%s) changed in the project itself while the trial ran, so trials may share it; "+
 			"hint: make the script use a relative path, or pass it ${checkpoints}", listed)
 	case hiddenInput.Text != "":
 		at.program.warn(hiddenInput.Kind, "%s", hiddenInput.Text)
-	case out.OK() && listed != "" && !at.view.HasOutputs():
+	case out.OK() && listed != "" && !at.view.HasOutput(at.task.Outputs):
 		at.program.warn(sweeps.WarnNotPrivate, "the script finished without writing to a path of outputs (%s), so its files may be shared or lost; "+
 			"hint: list the paths that it writes, relative to its working directory, or remove `outputs` if it writes none", listed)
 	}

@@ -35,11 +35,12 @@ func (r *reporter) announceSecondChances(p *sweeps.Progress) {
 	}
 }
 
-// printUrgentAdvice names the key outputs at the first save, and an unused GPU, while starting over still costs little.
+// printUrgentAdvice prints the notes that cannot wait for the summary, because starting over still costs little.
 func (r *reporter) printUrgentAdvice(list sweeps.Warnings) {
 	for _, w := range list {
 		isFirstSave := w.Kind == sweeps.WarnSavedModel && w.Trial == sweeps.WholeSweep // the summary has a trial's note
-		if isUrgent := isFirstSave || w.Kind == sweeps.WarnGPUUnneeded; isUrgent && !slices.Contains(r.printedAdvice, w.Kind) {
+		isUrgent := isFirstSave || slices.Contains([]sweeps.WarningKind{sweeps.WarnGPUUnneeded, sweeps.WarnAddedOutputs, sweeps.WarnEditIgnored}, w.Kind)
+		if isUrgent && !slices.Contains(r.printedAdvice, w.Kind) {
 			r.printedAdvice = append(r.printedAdvice, w.Kind)
 			r.a.Note("note: %s", sweeps.BreakMessageIntoLines(r.withoutRepeatedRemedy(w).String()))
 		}

@@ -11,6 +11,7 @@ import (
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/sweepfile"
+	"swath/internal/plural"
 	"swath/internal/shell"
 	"swath/proto/wire"
 	"swath/results"
@@ -63,6 +64,9 @@ func (a *Follower) DescribeWinnerOutputs(ctx context.Context, cl *home.Client, s
 
 // describeUnstoredModel says what the trials have saved in the project, and how to get a model of the best trial, which name selects.
 func describeUnstoredModel(sw *sweeps.SweepStatus, name string) []string {
+	if len(sw.AddedOutputs) > 0 {
+		return []string{fmt.Sprintf("not stored, because trials shared %s at that time; `swath rerun %s` trains it again", plural.List(sw.AddedOutputs), name)}
+	}
 	i := slices.IndexFunc(sw.AllWarnings, func(w sweeps.Warning) bool { return w.Kind == sweeps.WarnSavedModel })
 	if i < 0 {
 		return nil

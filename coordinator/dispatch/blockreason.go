@@ -20,6 +20,7 @@ const (
 	blockedAsDormant
 	blockedByHalt
 	blockedByTarget
+	blockedByModelReview
 	blockedByDependency
 	blockedByOutage
 	blockedByMaxConcurrent
@@ -37,6 +38,8 @@ func (s *State) dispatchBlock(sw *sweep) sweepBlock {
 		return blockedByHalt
 	case len(sw.onTarget) > 0:
 		return blockedByTarget
+	case sw.isModelReviewDue():
+		return blockedByModelReview
 	case s.unfinishedDependency(sw) != nil:
 		return blockedByDependency
 	}
@@ -70,6 +73,8 @@ func (s *State) describeSweepBlock(now time.Time, sw *sweep) string {
 		return s.haltReason
 	case blockedByTarget:
 		return "a running trial has reached the target; more trials start only if it diverges or fails"
+	case blockedByModelReview:
+		return "trials have shared a model, and the coordinator is checking which of them must train again"
 	case blockedByDependency:
 		other := s.unfinishedDependency(sw)
 		text := fmt.Sprintf("the sweep starts when sweep %s has ended (after)", other.Name)

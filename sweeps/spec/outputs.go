@@ -8,6 +8,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"swath/internal/lazyregexp"
+	"swath/sweeps"
 )
 
 // decodeOutputs decodes the paths that are private to each trial, and whether they are restored. It needs the keys budget and continue.
@@ -26,6 +27,7 @@ func (d *decoder) decodeOutputs(s *Spec, given keyLookup) {
 		}
 	}
 	if len(s.Outputs) == 0 {
+		s.sharesOutputs = true
 		return
 	}
 	if n, _ := given("warm"); s.Warm {
@@ -38,6 +40,23 @@ func (d *decoder) decodeOutputs(s *Spec, given keyLookup) {
 		s.ResumeDisabled = !d.decodeBool(n, "resume")
 		if s.ResumeDisabled && continues {
 			d.errorf(n, "resume is false, but the trials of this sweep continue each other; hint: remove the key")
+		}
+	}
+}
+
+// MayAddOutputs reports whether swath makes a model private that trials share. As in Optuna, a Python function may use a scratch file.
+func (s *Spec) MayAddOutputs() bool {
+	return s.RunsScript() && !s.sharesOutputs && s.Task().SavedFunctionDir() == ""
+}
+
+// addOutputs applies the entries that swath has added. A script that uses its checkpoint directory resumes as it did without them.
+func (s *Spec) addOutputs(sw *sweeps.Sweep) {
+	if len(s.Outputs) == 0 && len(sw.AddedOutputs) > 0 {
+		s.ResumeDisabled = !sw.ResumesAddedOutputs && !s.ContinuesTrials()
+	}
+	for _, entry := range sw.AddedOutputs {
+		if !slices.Contains(s.Outputs, entry) {
+			s.Outputs = append(slices.Clip(s.Outputs), entry)
 		}
 	}
 }

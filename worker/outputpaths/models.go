@@ -12,6 +12,7 @@ import (
 
 	"swath/internal/fileio"
 	"swath/internal/lazyregexp"
+	"swath/internal/memo"
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/worker/code"
@@ -58,13 +59,23 @@ func (p Project) isOwnModel(path string) bool {
 
 // isTorchFile reports whether torch.save has written a file: an archive that begins with data.pkl, or the older pickle with its magic number.
 func isTorchFile(path string) bool {
+	if _, isKnown := torchFiles.Get(path); isKnown {
+		return true
+	}
 	if !fileio.IsFile(path) { // opening a pipe would block
 		return false
 	}
 	head := readHead(path, 512)
 	isArchive := bytes.HasPrefix(head, []byte("PK")) && bytes.Contains(head, []byte("/data.pkl"))
-	return isArchive || bytes.HasPrefix(head, []byte("\x80\x02\x8a\x0al\xfc\x9cF\xf9 j\xa8P\x19"))
+	if !isArchive && !bytes.HasPrefix(head, []byte("\x80\x02\x8a\x0al\xfc\x9cF\xf9 j\xa8P\x19")) {
+		return false
+	}
+	torchFiles.Put(path, struct{}{})
+	return true
 }
+
+// torchFiles are not read again, because that would look like a trial's read of the model.
+var torchFiles memo.Cache[string, struct{}]
 
 // IsCacheName reports whether a file or its directory is named like data or a cache, which trials are meant to share.
 func IsCacheName(path string) bool { return command.IsDataName(nameWithDir(path)) }

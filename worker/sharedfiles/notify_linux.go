@@ -3,6 +3,7 @@ package sharedfiles
 import (
 	"bytes"
 	"encoding/binary"
+	"iter"
 	"os"
 	"path/filepath"
 	"sync"
@@ -49,25 +50,44 @@ func (n *notifier) watch(dir string) {
 }
 
 func (n *notifier) read(changed func(path string, isDir bool), rescan func()) {
-	buffer := make([]byte, 16<<10)
+	buffer := make([]byte, eventBufferSize)
 	for {
 		size, err := n.events.Read(buffer)
 		if err != nil {
 			return // it was closed
 		}
-		for rest := buffer[:size]; len(rest) >= unix.SizeofInotifyEvent; {
-			// An event has four 32-bit fields (wd, mask, cookie, len), and then a padded name of that length.
-			wd, mask := int32(binary.NativeEndian.Uint32(rest)), binary.NativeEndian.Uint32(rest[4:])
-			end := unix.SizeofInotifyEvent + int(binary.NativeEndian.Uint32(rest[12:]))
-			name := string(bytes.TrimRight(rest[unix.SizeofInotifyEvent:end], "\x00"))
-			rest = rest[end:]
-			dir := n.dirOf(wd, mask&unix.IN_IGNORED != 0)
-			isDir := mask&unix.IN_ISDIR != 0
+		for e := range parseEvents(buffer[:size]) {
+			dir := n.dirOf(e.wd, e.mask&unix.IN_IGNORED != 0)
+			isDir := e.mask&unix.IN_ISDIR != 0
 			switch {
-			case mask&unix.IN_Q_OVERFLOW != 0:
+			case e.mask&unix.IN_Q_OVERFLOW != 0:
 				rescan()
-			case name != "" && (isDir || mask&unix.IN_CREATE == 0): // a new file is not complete yet
-				changed(filepath.Join(dir, name), isDir)
+			case e.name != "" && (isDir || e.mask&unix.IN_CREATE == 0): // a new file is not complete yet
+				changed(filepath.Join(dir, e.name), isDir)
+			}
+		}
+	}
+}
+
+const eventBufferSize = 16 << 10
+
+// event is an event of inotify.
+type event struct {
+	wd   int32
+	mask uint32
+	name string
+}
+
+func parseEvents(buffer []byte) iter.Seq[event] {
+	return func(yield func(event) bool) {
+		for rest := buffer; len(rest) >= unix.SizeofInotifyEvent; {
+			// An event has four 32-bit fields (wd, mask, cookie, len), and then a padded name of that length.
+			e := event{wd: int32(binary.NativeEndian.Uint32(rest)), mask: binary.NativeEndian.Uint32(rest[4:])}
+			end := unix.SizeofInotifyEvent + int(binary.NativeEndian.Uint32(rest[12:]))
+			e.name = string(bytes.TrimRight(rest[unix.SizeofInotifyEvent:end], "\x00"))
+			rest = rest[end:]
+			if !yield(e) {
+				return
 			}
 		}
 	}

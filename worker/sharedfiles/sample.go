@@ -24,8 +24,12 @@ var sqliteHeader = []byte("SQLite format 3\x00")
 
 // readSample samples a file, and reports whether it differs from an earlier sample. A file that was only appended to does not, and
 // neither does one whose writer has not yet reached the difference.
-func readSample(path string, before sample) (now sample, differs bool) {
-	f, err := os.Open(path)
+func readSample(path string, before sample, isModel bool) (now sample, differs bool) {
+	open := os.Open
+	if isModel {
+		open = openModel
+	}
+	f, err := open(path)
 	if err != nil {
 		return before, false
 	}

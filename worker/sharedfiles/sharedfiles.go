@@ -7,7 +7,7 @@
 //   - The file's content was replaced. A cache that is written once or always alike is not, and neither is a log that is appended to.
 //   - The trials cannot each have had their own file of that kind, such as model-1.pt and model-2.pt; see collision.go.
 //
-// attribution.go has the exceptions: files that the user may be saving, and directories that are named after the current second.
+// models.go finds the shared files that are models, and who has read them. attribution.go has the exceptions: files that the user may be saving, and directories that are named after the current second.
 //
 // Directories are scanned when a watched trial begins and ends. In between, Linux reports each write, and other systems are polled.
 package sharedfiles
@@ -42,6 +42,8 @@ type Config struct {
 	SweepCreated time.Time
 	// RunningTrials returns the trials of all sweeps that run in Dir now, including those that are not watched.
 	RunningTrials func() []sweeps.TrialKey
+	// MayLoadModel reports whether the script's source has a load call.
+	MayLoadModel func() bool
 }
 
 // Watcher follows the files that the trials of one sweep write in one directory. Its methods may be called by any goroutine.
@@ -55,12 +57,15 @@ type Watcher struct {
 	files        map[string]*file           // by absolute path
 	dirs         map[string]*directory      // likewise
 	activeCount  int                        // how many attempts run; a superseded one may still run beside its trial's next
-	events       *notifier                  // nil while none runs
-	collision    *Collision                 // the first one; all trials report it, so that there is one warning
-	missedDir    string                     // a directory that a scan could not finish
-	model        string                     // the first one that a trial has saved
-	advised      bool                       // about that model
-	oldModels    map[string]time.Time       // when each model from before the sweep was written, by absolute path
+	endedCount   int
+	reads        readLog
+	sharedModels sweeps.Outputs       // the entries that ModelUse has found
+	events       *notifier            // nil while none runs
+	collision    *Collision           // the first one; all trials report it, so that there is one warning
+	missedDir    string               // a directory that a scan could not finish
+	model        string               // the first one that a trial has saved
+	advised      bool                 // about that model
+	oldModels    map[string]time.Time // when each model from before the sweep was written, by absolute path
 	now          func() time.Time
 }
 
@@ -80,6 +85,9 @@ type Trial struct {
 	result             float64            // the last value of the objective; NaN for none
 	scores             map[string]float64 // the last value of the objective, and of each metric that could become it
 	readFiles          []string           // the files of earlier trials that were read, and not written, while it ran
+	startClock         int                // of the watcher's readLog
+	loaded, readBack   map[string]bool    // see sweeps.ModelUse
+	hasMetModel        bool
 }
 
 // file is what is known of a regular file.
@@ -93,6 +101,9 @@ type file struct {
 	hadConcurrentTrials bool        // several trials were running at a write
 	replaced            bool        // a write changed the content, instead of adding to it
 	unread              bool        // its access time was set back after the last write
+	foundAt             time.Time
+	// isFollowed says that the system reports the reads of a model. isOfUnwatchedTrial says that it was first found with a time after the submission.
+	isModel, isFollowed, wasRead, isOfUnwatchedTrial bool
 	// samples counts the writes whose content was read before the next write began, and overwrites those that trials have reported.
 	samples, overwrites int
 	// These trials were running at the first write, at any write, and at all writes.
@@ -137,6 +148,9 @@ func (w *Watcher) Begin(key sweeps.TrialKey, params sweeps.Params) *Trial {
 		}
 	}
 	t := &Trial{watcher: w, key: key, params: params, running: true, startTime: w.now(), result: math.NaN(), scores: map[string]float64{}}
+	t.loaded, t.readBack = map[string]bool{}, map[string]bool{}
+	w.recordModelReads()
+	t.startClock = w.reads.tick()
 	w.trials[key] = t
 	return t
 }
@@ -154,12 +168,15 @@ func (t *Trial) End() {
 	}
 	w.scan(w.roots())
 	t.recordReads()
+	t.recordModelsAtEnd()
+	w.endedCount++
 	t.running = false
 	t.endTime = w.now()
 	w.activeCount--
 	if w.activeCount == 0 {
 		w.events.close()
 		w.events = nil
+		w.reads.close()
 	}
 }
 
@@ -330,10 +347,16 @@ func (w *Watcher) recordIfWritten(path string) {
 			w.missedDir = cmp.Or(w.missedDir, w.relativePath(filepath.Dir(path)))
 			return
 		}
-		f = &file{}
+		f = &file{foundAt: w.now()}
 		w.files[path] = f
 	}
-	if info.Size() == f.size && info.ModTime().Equal(f.modTime) {
+	isChanged := info.Size() != f.size || !info.ModTime().Equal(f.modTime)
+	f.isModel = f.isModel || (isChanged && outputpaths.IsModel(path))
+	if f.isModel {
+		w.recordModelReads()
+		f.isFollowed = w.reads.follow(path, isChanged)
+	}
+	if !isChanged {
 		return
 	}
 	isOld := f.size == 0 && w.predatesSweep(info) // an earlier scan did not reach it
@@ -341,8 +364,11 @@ func (w *Watcher) recordIfWritten(path string) {
 
 	running := w.runningTrials()
 	if len(running) == 0 || isOld {
-		if f.modTime.Before(w.SweepCreated) && outputpaths.IsModel(path) {
+		if f.isModel && f.modTime.Before(w.SweepCreated) {
 			w.oldModels[path] = f.modTime
+		} else if f.isModel && f.writes == 0 {
+			f.isOfUnwatchedTrial = true
+			f.content, _ = readSample(path, f.content, f.isModel)
 		}
 		return
 	}
@@ -357,7 +383,7 @@ func (w *Watcher) recordIfWritten(path string) {
 		}
 	}
 
-	content, differs := readSample(path, f.content)
+	content, differs := readSample(path, f.content, f.isModel)
 	if after, err := os.Stat(path); err == nil && after.ModTime().Equal(f.modTime) {
 		f.samples++
 	}

@@ -323,7 +323,7 @@ func TestModelsWithEqualHeadersDiffer(t *testing.T) {
 	p := newProject(t)
 	header, path := strings.Repeat("h", 20_000), filepath.Join(p.Dir, "model")
 	p.write("model", header+strings.Repeat("1", 50_000)+header)
-	first, _ := readSample(path, nil)
+	first, _ := readSample(path, nil, false)
 	for text, want := range map[string]bool{
 		header + strings.Repeat("2", 50_000) + header:          true,
 		header + strings.Repeat("1", 50_000) + header + "more": false,
@@ -331,7 +331,7 @@ func TestModelsWithEqualHeadersDiffer(t *testing.T) {
 		"other":      true,
 	} {
 		p.write("model", text)
-		if _, differs := readSample(path, first); differs != want {
+		if _, differs := readSample(path, first, true); differs != want {
 			t.Errorf("a file of %d bytes differs: %t", len(text), differs)
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+
+	"swath/sweeps"
 )
 
 // parentName stands for .. in the checkpoint directory, so that ../out/model.pt is stored as _up/out/model.pt.
@@ -23,11 +25,16 @@ func (v *View) Sync() error {
 	return v.storeOutputs()
 }
 
-// HasOutputs reports whether the checkpoint directory has an output.
-func (v *View) HasOutputs() bool {
+// HasOutput reports whether the checkpoint directory has a file that one of some entries of outputs covers.
+func (v *View) HasOutput(entries sweeps.Outputs) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	return len(v.Stored) > 0
+	for name := range v.Stored {
+		if entries.Covers(relativeName(v.Dir(), v.inView(name))) {
+			return true
+		}
+	}
+	return false
 }
 
 // IsStored reports whether a path is that of an output in the checkpoint directory.

@@ -1,0 +1,122 @@
+package coordinator
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"swath/coordinator/dispatch"
+	"swath/internal/plural"
+	"swath/internal/retry"
+	"swath/internal/shell"
+	"swath/sweeps"
+)
+
+// answerModelReview answers a ReviewModels effect of the dispatcher, outside the loop. It keeps trying, because a result that was spoiled
+// must not stay, and a rerun fails while the disk is full.
+func (c *Coordinator) answerModelReview(ctx context.Context, q dispatch.ReviewModels) {
+	for ctx = asSwath(ctx); ; {
+		err := c.reviewModels(ctx, q)
+		if err == nil || isNotFound(err) || ctx.Err() != nil {
+			return
+		}
+		c.cfg.Log.Warn("cannot review the trials that have shared a model; retrying", "sweep", q.Sweep, "err", err)
+		retry.Wait(ctx, 5*time.Second)
+	}
+}
+
+// reviewModels applies the decisions of [sweeps.ReviewModels].
+func (c *Coordinator) reviewModels(ctx context.Context, q dispatch.ReviewModels) error {
+	c.rerunMu.Lock()
+	defer c.rerunMu.Unlock()
+	sw, err := c.findSweep(string(q.Sweep))
+	if err != nil || !sw.ModelWatch.IsDue {
+		return err
+	}
+	trials, err := c.readAllTrials(sw.ID)
+	if err != nil {
+		return err
+	}
+	review := sweeps.ReviewModels(sw, trials)
+	edited := sw.Clone()
+	edited.AddedOutputs, edited.ResumesAddedOutputs = review.AddedOutputs, review.Resumes
+	parsed, err := parseStoredSpec(edited)
+	if err != nil {
+		return err
+	}
+	if !slices.Equal(review.AddedOutputs, sw.AddedOutputs) {
+		edit := dispatch.AddOutputs{Sweep: sw.ID, Entries: review.AddedOutputs, Resumes: review.Resumes, ResumeDisabled: parsed.spec.ResumeDisabled}
+		if err := c.applyEvent(ctx, edit); err != nil {
+			return err
+		}
+	}
+	if len(review.Repeated) > 0 {
+		which := sweeps.Rerun{Indices: review.Repeated, Finished: true, Fresh: true, Unstarted: sw.TargetReached} // one of them may have reached it
+		if _, _, err := c.rerunLocked(ctx, sw, parsed, which, true); err != nil {
+			return err
+		}
+	}
+	answer := dispatch.ModelsReviewed{ReviewModels: q, Obstacle: review.Obstacle, Unranked: review.Unranked}
+	if unranked := review.Unranked[len(sw.ModelWatch.Unranked):]; len(unranked) > 0 {
+		if _, _, err := c.discardLocked(ctx, sw, indicesOf(unranked), false); err != nil {
+			return err
+		}
+		answer.PauseReason = "its trials read each other's " + plural.List(sw.ModelWatch.Shared)
+	}
+	return c.applyEvent(ctx, answer)
+}
+
+func indicesOf(attempts []sweeps.AttemptRef) (indices []int64) {
+	for _, ref := range attempts {
+		indices = append(indices, ref.Index)
+	}
+	return slices.Compact(slices.Sorted(slices.Values(indices)))
+}
+
+// sharedModelWarnings says what has become of the models that the trials of a sweep shared.
+func (c *Coordinator) sharedModelWarnings(sw *sweeps.Sweep) (list sweeps.Warnings) {
+	w := sw.ModelWatch
+	if len(sw.AddedOutputs) > 0 {
+		list.Add(sweeps.NewWarning(sweeps.WarnAddedOutputs, fmt.Sprintf("trials overwrote each other's %s, so swath has added that to `outputs`: "+
+			"each trial now has its own, and any trial that read another one's trains again", plural.List(sw.AddedOutputs))))
+	}
+	if w.Obstacle == "" && len(w.Unranked) == 0 {
+		return list
+	}
+	shared := slices.DeleteFunc(slices.Clone(w.Shared), func(entry string) bool { return slices.Contains(sw.AddedOutputs, entry) })
+	problem := fmt.Sprintf("trials share %s, which swath cannot make private, because %s", plural.List(shared), w.Obstacle)
+	fix := "let the script save its model in `$SWATH_CHECKPOINT_DIR`, which is separate for each trial"
+	if w.Obstacle == "" {
+		problem, fix = "the sweep ended while trials shared "+plural.List(w.Shared), ""
+	}
+	unranked, _ := c.TrialsAt(sw.ID, indicesOf(w.Unranked)) // after an error, the warning only says less
+	var indices []int64
+	for _, t := range unranked {
+		if t.IsDiscarded() && slices.Contains(w.Unranked, t.LatestAttempt()) {
+			indices = append(indices, t.Index)
+		}
+	}
+	switch {
+	case len(indices) > 0:
+		trials := shell.Quote(trialRangeNames(sw.Name, indices)...)
+		return append(list, sweeps.Warning{
+			Kind: sweeps.WarnSpoiled, Trial: sweeps.WholeSweep,
+			Problem: fmt.Sprintf("there is no winner, because %s %s read another trial's model; %s", trialNoun(indices), plural.List(indexRanges(indices)), problem),
+			Fix: strings.TrimPrefix(fmt.Sprintf("%s\nto train again, run `swath rerun %s`\n"+
+				"if sharing is intended, add `outputs: []` to the sweep file, and run it again", fix, trials), "\n"),
+		})
+	case w.Obstacle != "":
+		return append(list, sweeps.Warning{Kind: sweeps.WarnShared, Trial: sweeps.WholeSweep, Problem: problem, Fix: fix})
+	}
+	return list
+}
+
+// trialRangeNames returns the arguments that select some trials of a sweep, whose indices are sorted.
+func trialRangeNames(sweep string, indices []int64) (names []string) {
+	for _, r := range indexRanges(indices) {
+		names = append(names, sweep+"/"+r)
+	}
+	return names
+}

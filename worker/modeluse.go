@@ -1,0 +1,103 @@
+package worker
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"swath/internal/bytesize"
+	"swath/internal/fileio"
+	"swath/sweeps"
+	"swath/sweeps/command"
+	"swath/worker/view"
+)
+
+// The worker reports which models trials share, and which of them an attempt has read. The coordinator then adds them to outputs, and trains
+// the readers again; see [sweeps.ModelWatch].
+
+// verdictTimeout bounds the wait for the coordinator's answer to such a report.
+const verdictTimeout = 2 * time.Second
+
+// awaitsModelVerdict reports whether an attempt that has ended keeps its slot until the coordinator has its report. Otherwise, the next trial
+// would start in the project, load the shared model, and have to train again.
+func (at *attempt) awaitsModelVerdict() bool {
+	return at.task.ReportsModelUse && at.fileWatch.HasMetModel()
+}
+
+// modelUse returns the report about an attempt that has ended; nil if it was not watched, or has met no model.
+func (at *attempt) modelUse(out sweeps.Outcome) *sweeps.ModelUse {
+	run := at.currentProvenance()
+	if run == nil || !at.awaitsModelVerdict() {
+		return nil
+	}
+	use, size := at.fileWatch.ModelUse(out.OK(), at.start.Ref.Attempt > 1)
+	use.OnNetworkDisk = fileio.IsNetworkDisk(run.Dir)
+	added := at.task.AddedOutputs
+	if len(added) > 0 {
+		hasReadAdded := slices.ContainsFunc(slices.Concat(use.Loaded, use.ReadBack), added.Covers)
+		if at.view.HasOutput(added) { // so another trial has read the project's file
+			use.Loaded, use.ReadBack = slices.DeleteFunc(use.Loaded, added.Covers), slices.DeleteFunc(use.ReadBack, added.Covers)
+		} else if hasReadAdded || (out.OK() && at.view.HasLeakedOutputs()) {
+			use.Obstacle = "the script builds an absolute path"
+		}
+	}
+	use.Shared = slices.DeleteFunc(use.Shared, func(entry string) bool { return slices.Contains(added, entry) })
+	if len(use.Shared) > 0 {
+		use.Obstacle = cmp.Or(use.Obstacle, at.obstacleToOutputs(run.Dir, use.Shared, size))
+		use.UsesCheckpoints = command.UsesCheckpoints(at.task, at.start.Params, at.searchableText())
+	}
+	return &use
+}
+
+// obstacleToOutputs says why trials would not work as before with more entries of outputs; empty if they would. size is that of one trial's.
+func (at *attempt) obstacleToOutputs(dir string, entries sweeps.Outputs, size int64) string {
+	// Each running trial has its model and an upload, and the winner and its rivals keep theirs.
+	const keptModels = 6
+	needed := size * int64(2*at.agent.cfg.Slots+keptModels)
+	free, _, isKnown := fileio.DiskSpace(at.agent.home.root)
+	root := at.projectRoot(dir)
+	switch {
+	case slices.ContainsFunc(entries, func(entry string) bool { return !fileio.Contains(root, filepath.Join(dir, entry)) }):
+		return "it is outside the project"
+	case at.task.Warm:
+		return "the sweep file has `warm: true`"
+	case command.RunsContainerEngine(at.task.Command):
+		return "the script runs in a container"
+	case isKnown && free < needed:
+		return fmt.Sprintf("the swath home of worker %s has %s free, and the models need %s", at.agent.cfg.Name, bytesize.Format(free), bytesize.Format(needed))
+	case at.task.NeedsView():
+		return ""
+	}
+	problem, err := at.tryView(dir, entries)
+	if err != nil {
+		problem = err.Error()
+	}
+	problem, _, _ = strings.Cut(problem, "; hint: ")
+	return problem
+}
+
+// tryView builds a view in which no script runs, and describes a search of the script that would miss files there; empty for none.
+func (at *attempt) tryView(dir string, entries sweeps.Outputs) (problem string, err error) {
+	scratch, err := os.MkdirTemp(at.dir, "view-")
+	if err != nil {
+		return "", err
+	}
+	defer func() { err = errors.Join(err, fileio.RemoveTree(scratch)) }()
+	store := filepath.Join(scratch, "store")
+	if err := os.Mkdir(store, 0o755); err != nil {
+		return "", err
+	}
+	project := at.viewProject(dir)
+	project.Outputs = entries
+	v, err := view.Create(filepath.Join(scratch, "view"), project, store, "")
+	if err != nil {
+		return "", err
+	}
+	text := at.searchableText()
+	return cmp.Or(describeLinkedSubdirs(text, v.PartialDirs), describeIncompleteSearch(text, v.Dir(), dir)), nil
+}
