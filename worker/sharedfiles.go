@@ -141,36 +141,19 @@ func (at *attempt) collisionHint(out sweeps.Outcome) (hint sweeps.Hint) {
 		out.Message, sweeps.EntryHint("to run one trial at a time, add to the sweep file", "max_concurrent_trials: 1"))
 }
 
-// savedModelAdvice returns advice if a trial has written a model into the project, for the first attempt that asks.
-func (at *attempt) savedModelAdvice() string {
-	run := at.currentProvenance()
-	if run == nil {
-		return ""
-	}
-	model := at.fileWatch.TakeSavedModel()
-	if model == "" || at.task.SavedFunctionDir() != "" {
-		return ""
-	}
-	return fmt.Sprintf("a trial has saved %s in the project, from where swath cannot fetch it; hint: %s", model, at.privateCopyRemedy(run.Dir, nil))
-}
-
-// addSavedFilesNote says in an outcome what the sweep's trials have saved in the project so far. Unlike a hint, the note stays out of the trial's record.
-func (at *attempt) addSavedFilesNote(out *sweeps.Outcome) {
+// savedFilesNote says what the sweep's trials have saved in the project so far.
+func (at *attempt) savedFilesNote(out sweeps.Outcome) sweeps.Warnings {
 	run := at.currentProvenance()
 	if run == nil || at.fileWatch == nil || at.start.Ref.Index >= firstTrials || !out.OK() || at.task.SavedFunctionDir() != "" {
-		return
+		return nil
 	}
 	_, names := at.writeWatcherFor(run.Dir).SavedFiles()
 	if names == nil {
-		return
+		return nil
 	}
 	const maxListed = 3
-	note := sweeps.Hintf(sweeps.WarnSavedModel, "the script saves %s in the project, from where swath cannot fetch a model; hint: %s",
-		plural.JoinAtMost(names, maxListed), at.privateCopyRemedy(run.Dir, nil))
-	if out.Resumption == nil {
-		out.Resumption = &sweeps.Resumption{}
-	}
-	out.Resumption.Warnings = slices.Concat(out.Resumption.Warnings, note.Warnings(at.start.Ref.Index))
+	return sweeps.Hintf(sweeps.WarnSavedModel, "the script saves %s in the project, from where swath cannot fetch a model; hint: %s",
+		plural.JoinAtMost(names, maxListed), at.privateCopyRemedy(run.Dir, nil)).Warnings(at.start.Ref.Index)
 }
 
 // incompleteSearchHint warns if swath may have missed files that the trial wrote. With outputs, the user has said where they are.

@@ -51,7 +51,9 @@ func OfferTakeover(root string, id sweeps.SweepID) (*os.File, error) {
 // CanHandOver reports whether the agent can exit silently, because another process of the home stands by for the sweep: the agent's trials
 // keep running, and the agent of that process adopts them.
 func (a *Agent) CanHandOver(id sweeps.SweepID) bool {
-	return a.launcher.currentKeeper() != nil && fileio.IsLocked(takeoverFile(a.home.root, id))
+	// The next process would take the edited code.
+	keepsPinnedCode := func(at *attempt) bool { return at.start.Ref.Sweep == id && at.hasEditedPin() }
+	return a.launcher.currentKeeper() != nil && fileio.IsLocked(takeoverFile(a.home.root, id)) && !slices.ContainsFunc(a.heldAttempts(), keepsPinnedCode)
 }
 
 // submitterEnv returns the variables in which the environment of the submitting process differs from that of this one.

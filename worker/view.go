@@ -94,13 +94,17 @@ func (at *attempt) enterView(cmd exec.Command) (exec.Command, error) {
 
 // viewProject returns what the attempt's view of a working directory shows, apart from its config files.
 func (at *attempt) viewProject(dir string) view.Project {
-	return view.Project{Dir: dir, Root: at.projectRoot(dir), Files: at.agent.provenances.programIn(at, dir).Files(), Outputs: at.task.Outputs}
+	p := view.Project{Dir: dir, Root: at.projectRoot(dir), Files: at.agent.provenances.programIn(at, dir).Files(), Outputs: at.task.Outputs}
+	if k := at.program.kept; k.isInUse() {
+		p.PinnedDir, p.PinnedFiles = k.dir, k.redirected
+	}
+	return p
 }
 
 // uneditedSettings returns the files of settings that get no parameter, but need a copy because they have absolute paths of outputs.
 func (at *attempt) uneditedSettings(p view.Project) (files []code.EditedFile) {
 	for _, name := range at.task.Settings {
-		text, _ := os.ReadFile(filepath.Join(p.Dir, name)) // the delivery has read it
+		text, _ := os.ReadFile(filepath.Join(at.program.codeDir(), name)) // the delivery has read it
 		isEdited := slices.ContainsFunc(p.EditedFiles, func(f code.EditedFile) bool { return f.Path == name })
 		if !isEdited && len(p.Paths.Find(string(text))) > 0 {
 			files = append(files, code.EditedFile{Path: name, Text: text})

@@ -38,11 +38,10 @@ func (r *reporter) announceSecondChances(p *sweeps.Progress) {
 // printUrgentAdvice prints the notes that cannot wait for the summary, because starting over still costs little.
 func (r *reporter) printUrgentAdvice(list sweeps.Warnings) {
 	for _, w := range list {
-		isFirstSave := w.Kind == sweeps.WarnSavedModel && w.Trial == sweeps.WholeSweep // the summary has a trial's note
-		isUrgent := isFirstSave || slices.Contains([]sweeps.WarningKind{sweeps.WarnGPUUnneeded, sweeps.WarnAddedOutputs, sweeps.WarnEditIgnored}, w.Kind)
+		isUrgent := slices.Contains([]sweeps.WarningKind{sweeps.WarnGPUUnneeded, sweeps.WarnAddedOutputs, sweeps.WarnEditIgnored}, w.Kind)
 		if isUrgent && !slices.Contains(r.printedAdvice, w.Kind) {
 			r.printedAdvice = append(r.printedAdvice, w.Kind)
-			r.a.Note("note: %s", sweeps.BreakMessageIntoLines(r.withoutRepeatedRemedy(w).String()))
+			r.a.Note("note: %s", sweeps.BreakMessageIntoLines(w.String()))
 		}
 	}
 }

@@ -119,10 +119,9 @@ func (r *reporter) printNewWarnings(list sweeps.Warnings, timeSuffix string) {
 	}
 }
 
-// withoutRepeatedRemedy removes the fix for shared files from a warning if the run has already printed it, as it may have before the first trial,
-// and at the first save.
+// withoutRepeatedRemedy removes the fix for shared files from a warning if the run has already printed it, as it may have before the first trial.
 func (r *reporter) withoutRepeatedRemedy(w sweeps.Warning) sweeps.Warning {
-	if r.a.JSON || (w.Kind != sweeps.WarnShared && w.Kind != sweeps.WarnSavedModel) {
+	if r.a.JSON || w.Kind != sweeps.WarnShared {
 		return w
 	}
 	remedy := strings.ReplaceAll(w.Fix, "\n", "\nhint: ")

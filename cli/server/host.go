@@ -3,6 +3,7 @@ package server
 import (
 	"swath/cli/app"
 	"swath/sweeps"
+	"swath/worker"
 )
 
 // Host starts servers in this process.
@@ -11,11 +12,11 @@ type Host struct {
 	Insecure bool // serve without TLS and authentication
 	// ServesLoginNodes makes the dashboard reachable for `swath ui` on other machines that share the home.
 	ServesLoginNodes bool
-	HideTokens       bool   // print no tokens, because others can read the output
-	Advertise        string // the address of --advertise; empty for none
-	RestoreSource    string // the backup of --restore; empty for none
-	Standalone       bool   // see home.Options
-	inRun            bool   // the worker is in its coordinator's process
+	HideTokens       bool                  // print no tokens, because others can read the output
+	Advertise        string                // the address of --advertise; empty for none
+	RestoreSource    string                // the backup of --restore; empty for none
+	Standalone       bool                  // see home.Options
+	runCoordinator   worker.RunCoordinator // nil unless the worker is in its coordinator's process
 
 	CoordinatorID string                     // see worker.Config
 	DrainReason   func(sweeps.Worker) string // see coordinator.Config

@@ -18,6 +18,11 @@ func (s *State) recordWarnings(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) {
 		s.markDirty(sw)
 	}
 	for _, w := range slices.Concat(list, out.Hint.Warnings(t.Index)) {
+		if w.Kind == sweeps.WarnEditIgnored || w.Kind == sweeps.WarnEditApplied { // the latest one describes the whole sweep
+			sw.Warnings = append(sw.Warnings.WithoutKind(w.Kind), w)
+			s.markDirty(sw)
+			continue
+		}
 		s.warn(sw, t, w)
 	}
 }

@@ -58,11 +58,6 @@ func (w *Watcher) IsNewDir(dir string) bool {
 	return w.dirs[dir] != nil && !w.dirs[dir].existed
 }
 
-// isSharedModel reports whether a file is a model in the project that outputs does not cover.
-func (w *Watcher) isSharedModel(path string) bool {
-	return outputpaths.IsModel(path) && fileio.Contains(w.Root, path) && !w.Outputs.Covers(w.relativePath(path))
-}
-
 // ExistingPathRemedy returns the pattern of a path that must not exist when a trial starts, and the remedy; none for a path outside the project.
 func (w *Watcher) ExistingPathRemedy(file string) (pattern, remedy string) {
 	name := w.relativePath(w.absolutePath(file))
@@ -81,28 +76,6 @@ func (w *Watcher) ExistingPathRemedy(file string) (pattern, remedy string) {
 		entry += "*"
 	}
 	return pattern, "to give each trial its own, " + outputpaths.Project{Outputs: w.Outputs}.OutputsHint(append(slices.Clip(w.Outputs), entry))
-}
-
-// HasSavedModel reports whether TakeSavedModel has something to return.
-func (t *Trial) HasSavedModel() bool {
-	if t == nil {
-		return false
-	}
-	t.watcher.mu.Lock()
-	defer t.watcher.mu.Unlock()
-	return t.watcher.model != "" && !t.watcher.advised
-}
-
-// TakeSavedModel returns the first model that the trials have written into the project, once, relative to the working directory.
-func (t *Trial) TakeSavedModel() string {
-	if !t.HasSavedModel() {
-		return ""
-	}
-	w := t.watcher
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.advised = true
-	return w.relativePath(w.model)
 }
 
 // ReplacedModelHint warns about the models from before the sweep that have been replaced or deleted, about each of them once.

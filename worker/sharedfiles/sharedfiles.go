@@ -63,8 +63,6 @@ type Watcher struct {
 	events       *notifier            // nil while none runs
 	collision    *Collision           // the first one; all trials report it, so that there is one warning
 	missedDir    string               // a directory that a scan could not finish
-	model        string               // the first one that a trial has saved
-	advised      bool                 // about that model
 	oldModels    map[string]time.Time // when each model from before the sweep was written, by absolute path
 	now          func() time.Time
 }
@@ -392,9 +390,6 @@ func (w *Watcher) recordIfWritten(path string) {
 	f.unread = false
 	f.recordWrite(running)
 	f.writeTimes = appendTimeUnlessFull(f.writeTimes, w.now())
-	if w.model == "" && w.isSharedModel(path) {
-		w.model = path
-	}
 }
 
 func (f *file) recordWrite(during trialSet) {

@@ -41,6 +41,17 @@ func (v *View) build(p Project) (err error) {
 	if err := os.MkdirAll(v.Dir(), 0o755); err != nil {
 		return err
 	}
+	for _, file := range p.PinnedFiles { // the mirror keeps what the tree has
+		name := path.Join(v.Work, file)
+		if err := os.MkdirAll(filepath.Dir(v.inView(name)), 0o755); err != nil {
+			return err
+		}
+		info, err := copyAndStat(filepath.Join(p.PinnedDir, file), v.inView(name))
+		if err != nil {
+			return err
+		}
+		v.Copies[name] = stampOf(info)
+	}
 	v.PartialDirs, err = mirror.Mirror{
 		From: v.Top, To: v.treeDir(), Root: v.Root, Work: v.Work,
 		Needs: func(dir string) bool {

@@ -41,8 +41,11 @@ type Project struct {
 	Files       []string // the program's own files, which are copied even if a walk of the project does not reach them
 	Outputs     sweeps.Outputs
 	EditedFiles []code.EditedFile // by their paths relative to Dir
-	Paths       *PathFinder       // finds the paths that are redirected in EditedFiles; nil for none
-	Slot        string            // the slot whose path the view should have, or [AnySlot]; empty for its own path
+	// PinnedFiles are copied from PinnedDir instead of Dir. Their paths are relative to both.
+	PinnedDir   string
+	PinnedFiles []string
+	Paths       *PathFinder // finds the paths that are redirected in EditedFiles; nil for none
+	Slot        string      // the slot whose path the view should have, or [AnySlot]; empty for its own path
 	// AwaitSlot waits a moment while another view has that slot, and reports whether to try again.
 	AwaitSlot func(path string) bool
 }

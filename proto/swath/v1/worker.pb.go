@@ -1498,10 +1498,7 @@ type Start struct {
 	// if the project directory has vanished.
 	RetriesCrashes bool `protobuf:"varint,42,opt,name=retries_crashes,json=retriesCrashes,proto3" json:"retries_crashes,omitempty"`
 	// during_outage says that the sweep waits for the end of an outage. Unless the attempt finishes, it does not reset the worker's idle time.
-	DuringOutage bool `protobuf:"varint,43,opt,name=during_outage,json=duringOutage,proto3" json:"during_outage,omitempty"`
-	// code_renewed is when a user last gave a command that takes the code as it is. In a local run, earlier edits apply, and later ones do not.
-	CodeRenewed   *timestamppb.Timestamp `protobuf:"bytes,44,opt,name=code_renewed,json=codeRenewed,proto3" json:"code_renewed,omitempty"`
-	OnlyFailures  bool                   `protobuf:"varint,45,opt,name=only_failures,json=onlyFailures,proto3" json:"only_failures,omitempty"` // trials of the sweep have failed, and none has finished, so an edit of the code is a fix
+	DuringOutage  bool `protobuf:"varint,43,opt,name=during_outage,json=duringOutage,proto3" json:"during_outage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1644,20 +1641,6 @@ func (x *Start) GetRetriesCrashes() bool {
 func (x *Start) GetDuringOutage() bool {
 	if x != nil {
 		return x.DuringOutage
-	}
-	return false
-}
-
-func (x *Start) GetCodeRenewed() *timestamppb.Timestamp {
-	if x != nil {
-		return x.CodeRenewed
-	}
-	return nil
-}
-
-func (x *Start) GetOnlyFailures() bool {
-	if x != nil {
-		return x.OnlyFailures
 	}
 	return false
 }
@@ -2486,15 +2469,17 @@ func (x *FileChange) GetGrown() string {
 // from 0 over the attempt. Points that the coordinator already has are skipped. If the batch
 // begins beyond them, it is refused: the answer is a PointsAck of the recorded points.
 type Points struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ref           *AttemptRef            `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
-	First         int64                  `protobuf:"varint,2,opt,name=first,proto3" json:"first,omitempty"`
-	Points        []*Point               `protobuf:"bytes,3,rep,name=points,proto3" json:"points,omitempty"`
-	Source        *MetricSource          `protobuf:"bytes,4,opt,name=source,proto3" json:"source,omitempty"`                               // of the objective; set once, with its first value, by the first trials of a sweep
-	Kind          *LineKind              `protobuf:"bytes,5,opt,name=kind,proto3" json:"kind,omitempty"`                                   // of the objective, after these points
-	SavedModel    string                 `protobuf:"bytes,6,opt,name=saved_model,json=savedModel,proto3" json:"saved_model,omitempty"`     // advice about a model that the trial has written into its project; comes once, without points
-	GpuUnused     *bool                  `protobuf:"varint,7,opt,name=gpu_unused,json=gpuUnused,proto3,oneof" json:"gpu_unused,omitempty"` // whether the running trial has left its GPUs unused for minutes; comes when that changes, without points
-	GpuFallback   string                 `protobuf:"bytes,8,opt,name=gpu_fallback,json=gpuFallback,proto3" json:"gpu_fallback,omitempty"`  // why a built-in trainer trains on the CPU instead of its optional GPU; comes without points
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Ref    *AttemptRef            `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
+	First  int64                  `protobuf:"varint,2,opt,name=first,proto3" json:"first,omitempty"`
+	Points []*Point               `protobuf:"bytes,3,rep,name=points,proto3" json:"points,omitempty"`
+	Source *MetricSource          `protobuf:"bytes,4,opt,name=source,proto3" json:"source,omitempty"` // of the objective; set once, with its first value, by the first trials of a sweep
+	Kind   *LineKind              `protobuf:"bytes,5,opt,name=kind,proto3" json:"kind,omitempty"`     // of the objective, after these points
+	// Deprecated: Marked as deprecated in swath/v1/worker.proto.
+	SavedModel    string `protobuf:"bytes,6,opt,name=saved_model,json=savedModel,proto3" json:"saved_model,omitempty"`     // ignored
+	EditNote      string `protobuf:"bytes,20,opt,name=edit_note,json=editNote,proto3" json:"edit_note,omitempty"`          // says that the attempt keeps the submitted code despite an edit; comes once, without points
+	GpuUnused     *bool  `protobuf:"varint,7,opt,name=gpu_unused,json=gpuUnused,proto3,oneof" json:"gpu_unused,omitempty"` // whether the running trial has left its GPUs unused for minutes; comes when that changes, without points
+	GpuFallback   string `protobuf:"bytes,8,opt,name=gpu_fallback,json=gpuFallback,proto3" json:"gpu_fallback,omitempty"`  // why a built-in trainer trains on the CPU instead of its optional GPU; comes without points
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2564,9 +2549,17 @@ func (x *Points) GetKind() *LineKind {
 	return nil
 }
 
+// Deprecated: Marked as deprecated in swath/v1/worker.proto.
 func (x *Points) GetSavedModel() string {
 	if x != nil {
 		return x.SavedModel
+	}
+	return ""
+}
+
+func (x *Points) GetEditNote() string {
+	if x != nil {
+		return x.EditNote
 	}
 	return ""
 }
@@ -3117,7 +3110,7 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\radded_outputs\x181 \x03(\tR\faddedOutputs\x1a6\n" +
 	"\bEnvEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xff\x05\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9b\x05\n" +
 	"\x05Start\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12\x19\n" +
 	"\btrial_id\x18\x02 \x01(\tR\atrialId\x12\x1f\n" +
@@ -3138,9 +3131,7 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\breplaced\x18) \x01(\x05R\breplaced\x12,\n" +
 	"\x06shared\x18( \x01(\v2\x14.swath.v1.SharedCopyR\x06shared\x12'\n" +
 	"\x0fretries_crashes\x18* \x01(\bR\x0eretriesCrashes\x12#\n" +
-	"\rduring_outage\x18+ \x01(\bR\fduringOutage\x12=\n" +
-	"\fcode_renewed\x18, \x01(\v2\x1a.google.protobuf.TimestampR\vcodeRenewed\x12#\n" +
-	"\ronly_failures\x18- \x01(\bR\fonlyFailuresJ\x04\b\x04\x10\bJ\x04\b\t\x10\n" +
+	"\rduring_outage\x18+ \x01(\bR\fduringOutageJ\x04\b\x04\x10\bJ\x04\b\t\x10\n" +
 	"R\n" +
 	"sweep_nameR\x06sourceR\x04fileR\bwork_dirR\x04code\"\x13\n" +
 	"\x11RequestFileReport\"\x15\n" +
@@ -3202,15 +3193,16 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x14\n" +
 	"\x05after\x18\x03 \x01(\tR\x05after\x12\x14\n" +
-	"\x05grown\x18\x04 \x01(\tR\x05grown\"\xbe\x02\n" +
+	"\x05grown\x18\x04 \x01(\tR\x05grown\"\xdf\x02\n" +
 	"\x06Points\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12\x14\n" +
 	"\x05first\x18\x02 \x01(\x03R\x05first\x12'\n" +
 	"\x06points\x18\x03 \x03(\v2\x0f.swath.v1.PointR\x06points\x12.\n" +
 	"\x06source\x18\x04 \x01(\v2\x16.swath.v1.MetricSourceR\x06source\x12&\n" +
-	"\x04kind\x18\x05 \x01(\v2\x12.swath.v1.LineKindR\x04kind\x12\x1f\n" +
-	"\vsaved_model\x18\x06 \x01(\tR\n" +
-	"savedModel\x12\"\n" +
+	"\x04kind\x18\x05 \x01(\v2\x12.swath.v1.LineKindR\x04kind\x12#\n" +
+	"\vsaved_model\x18\x06 \x01(\tB\x02\x18\x01R\n" +
+	"savedModel\x12\x1b\n" +
+	"\tedit_note\x18\x14 \x01(\tR\beditNote\x12\"\n" +
 	"\n" +
 	"gpu_unused\x18\a \x01(\bH\x00R\tgpuUnused\x88\x01\x01\x12!\n" +
 	"\fgpu_fallback\x18\b \x01(\tR\vgpuFallbackB\r\n" +
@@ -3366,41 +3358,40 @@ var file_swath_v1_worker_proto_depIdxs = []int32{
 	38, // 54: swath.v1.Start.longest:type_name -> google.protobuf.Duration
 	45, // 55: swath.v1.Start.from:type_name -> swath.v1.Checkpoint
 	46, // 56: swath.v1.Start.shared:type_name -> swath.v1.SharedCopy
-	44, // 57: swath.v1.Start.code_renewed:type_name -> google.protobuf.Timestamp
-	46, // 58: swath.v1.RequestChunk.copy:type_name -> swath.v1.SharedCopy
-	35, // 59: swath.v1.Stop.ref:type_name -> swath.v1.AttemptRef
-	38, // 60: swath.v1.Stop.wait:type_name -> google.protobuf.Duration
-	35, // 61: swath.v1.Recall.ref:type_name -> swath.v1.AttemptRef
-	35, // 62: swath.v1.Returned.ref:type_name -> swath.v1.AttemptRef
-	35, // 63: swath.v1.Forget.ref:type_name -> swath.v1.AttemptRef
-	35, // 64: swath.v1.Started.ref:type_name -> swath.v1.AttemptRef
-	38, // 65: swath.v1.Started.ago:type_name -> google.protobuf.Duration
-	21, // 66: swath.v1.Started.run:type_name -> swath.v1.Run
-	22, // 67: swath.v1.Run.files:type_name -> swath.v1.RunFiles
-	43, // 68: swath.v1.Run.texts:type_name -> swath.v1.SourceText
-	23, // 69: swath.v1.RunFiles.changes:type_name -> swath.v1.FileChange
-	35, // 70: swath.v1.Points.ref:type_name -> swath.v1.AttemptRef
-	39, // 71: swath.v1.Points.points:type_name -> swath.v1.Point
-	47, // 72: swath.v1.Points.source:type_name -> swath.v1.MetricSource
-	48, // 73: swath.v1.Points.kind:type_name -> swath.v1.LineKind
-	35, // 74: swath.v1.PointsAck.ref:type_name -> swath.v1.AttemptRef
-	35, // 75: swath.v1.LogChunk.ref:type_name -> swath.v1.AttemptRef
-	49, // 76: swath.v1.LogChunk.stream:type_name -> swath.v1.LogStream
-	35, // 77: swath.v1.LogAck.ref:type_name -> swath.v1.AttemptRef
-	49, // 78: swath.v1.LogAck.stream:type_name -> swath.v1.LogStream
-	35, // 79: swath.v1.Exited.ref:type_name -> swath.v1.AttemptRef
-	50, // 80: swath.v1.Exited.outcome:type_name -> swath.v1.Outcome
-	38, // 81: swath.v1.Exited.ran:type_name -> google.protobuf.Duration
-	38, // 82: swath.v1.Exited.ago:type_name -> google.protobuf.Duration
-	21, // 83: swath.v1.Exited.run:type_name -> swath.v1.Run
-	35, // 84: swath.v1.Preparing.ref:type_name -> swath.v1.AttemptRef
-	0,  // 85: swath.v1.WorkerService.Session:input_type -> swath.v1.SessionRequest
-	1,  // 86: swath.v1.WorkerService.Session:output_type -> swath.v1.SessionResponse
-	86, // [86:87] is the sub-list for method output_type
-	85, // [85:86] is the sub-list for method input_type
-	85, // [85:85] is the sub-list for extension type_name
-	85, // [85:85] is the sub-list for extension extendee
-	0,  // [0:85] is the sub-list for field type_name
+	46, // 57: swath.v1.RequestChunk.copy:type_name -> swath.v1.SharedCopy
+	35, // 58: swath.v1.Stop.ref:type_name -> swath.v1.AttemptRef
+	38, // 59: swath.v1.Stop.wait:type_name -> google.protobuf.Duration
+	35, // 60: swath.v1.Recall.ref:type_name -> swath.v1.AttemptRef
+	35, // 61: swath.v1.Returned.ref:type_name -> swath.v1.AttemptRef
+	35, // 62: swath.v1.Forget.ref:type_name -> swath.v1.AttemptRef
+	35, // 63: swath.v1.Started.ref:type_name -> swath.v1.AttemptRef
+	38, // 64: swath.v1.Started.ago:type_name -> google.protobuf.Duration
+	21, // 65: swath.v1.Started.run:type_name -> swath.v1.Run
+	22, // 66: swath.v1.Run.files:type_name -> swath.v1.RunFiles
+	43, // 67: swath.v1.Run.texts:type_name -> swath.v1.SourceText
+	23, // 68: swath.v1.RunFiles.changes:type_name -> swath.v1.FileChange
+	35, // 69: swath.v1.Points.ref:type_name -> swath.v1.AttemptRef
+	39, // 70: swath.v1.Points.points:type_name -> swath.v1.Point
+	47, // 71: swath.v1.Points.source:type_name -> swath.v1.MetricSource
+	48, // 72: swath.v1.Points.kind:type_name -> swath.v1.LineKind
+	35, // 73: swath.v1.PointsAck.ref:type_name -> swath.v1.AttemptRef
+	35, // 74: swath.v1.LogChunk.ref:type_name -> swath.v1.AttemptRef
+	49, // 75: swath.v1.LogChunk.stream:type_name -> swath.v1.LogStream
+	35, // 76: swath.v1.LogAck.ref:type_name -> swath.v1.AttemptRef
+	49, // 77: swath.v1.LogAck.stream:type_name -> swath.v1.LogStream
+	35, // 78: swath.v1.Exited.ref:type_name -> swath.v1.AttemptRef
+	50, // 79: swath.v1.Exited.outcome:type_name -> swath.v1.Outcome
+	38, // 80: swath.v1.Exited.ran:type_name -> google.protobuf.Duration
+	38, // 81: swath.v1.Exited.ago:type_name -> google.protobuf.Duration
+	21, // 82: swath.v1.Exited.run:type_name -> swath.v1.Run
+	35, // 83: swath.v1.Preparing.ref:type_name -> swath.v1.AttemptRef
+	0,  // 84: swath.v1.WorkerService.Session:input_type -> swath.v1.SessionRequest
+	1,  // 85: swath.v1.WorkerService.Session:output_type -> swath.v1.SessionResponse
+	85, // [85:86] is the sub-list for method output_type
+	84, // [84:85] is the sub-list for method input_type
+	84, // [84:84] is the sub-list for extension type_name
+	84, // [84:84] is the sub-list for extension extendee
+	0,  // [0:84] is the sub-list for field type_name
 }
 
 func init() { file_swath_v1_worker_proto_init() }

@@ -1,0 +1,63 @@
+package code
+
+import (
+	_ "embed"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+//go:embed overlay.py
+var overlayHook []byte
+
+// Overlay makes Python read copies in place of some files. The files keep their paths, and the script its working directory, so it finds and
+// writes all other files as before. A copy of the whole project would not behave like that, because searches do not follow its links.
+type Overlay struct {
+	Dir string // belongs at the beginning of PYTHONPATH
+}
+
+// OverlaidFile is a file of an [Overlay].
+type OverlaidFile struct {
+	Path, Copy string
+	// MayBeRewritten says that the trial may write the file before it reads it. The copy then counts only while the file stays as it is now.
+	MayBeRewritten bool
+}
+
+// Create creates the overlay's directory.
+func (o Overlay) Create(files []OverlaidFile) error {
+	var list []byte
+	for _, f := range files {
+		modified := ""
+		if info, err := os.Stat(f.Path); err == nil && f.MayBeRewritten {
+			modified = fmt.Sprint(info.ModTime().UnixNano())
+		}
+		list = fmt.Appendf(list, "%s\x00%s\x00%s\x00", realPath(f.Path), f.Copy, modified)
+	}
+	return errors.Join(
+		os.MkdirAll(o.Dir, 0o755),
+		os.WriteFile(filepath.Join(o.Dir, "files"), list, 0o644),
+		os.WriteFile(filepath.Join(o.Dir, "sitecustomize.py"), overlayHook, 0o644),
+	)
+}
+
+// WasUsed reports whether a process has read the copy of a file, or of any file if the path is empty. None does if a wrapper replaces PYTHONPATH.
+func (o Overlay) WasUsed(path string) bool {
+	used, _ := os.ReadFile(filepath.Join(o.Dir, "used")) // the first use creates it
+	if path == "" {
+		return len(used) > 0
+	}
+	return strings.Contains("\x00"+string(used), "\x00"+realPath(path)+"\x00")
+}
+
+// realPath resolves the links in a path, whose last element may be missing.
+func realPath(path string) string {
+	if resolved, err := filepath.EvalSymlinks(path); err == nil {
+		return resolved
+	}
+	if dir, err := filepath.EvalSymlinks(filepath.Dir(path)); err == nil {
+		return filepath.Join(dir, filepath.Base(path))
+	}
+	return path
+}

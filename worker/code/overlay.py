@@ -1,0 +1,131 @@
+"""Make this interpreter read copies in place of some files of a project, which keep their paths.
+
+overlay.go installs this module as sitecustomize. It imports nothing that a project's own module could have to shadow.
+"""
+
+from __future__ import annotations
+
+import builtins
+import io
+import os
+import sys
+from importlib.machinery import ModuleSpec, SourceFileLoader
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from types import CodeType
+    from typing import Any
+
+HERE = os.path.dirname(__file__)
+original_open, original_open_code, original_get_code = io.open, io.open_code, SourceFileLoader.get_code
+
+
+def read_bytes(path: str) -> bytes:
+    """Return the real content of a file."""
+    with original_open(path, "rb") as file:
+        return file.read()
+
+
+# Each file has three fields: its real path, its copy, and the modification time that it must still have, if any.
+FIELDS = [os.fsdecode(field) for field in read_bytes(os.path.join(HERE, "files")).split(b"\0")]
+COPIES = {FIELDS[i]: (FIELDS[i + 1], FIELDS[i + 2]) for i in range(0, len(FIELDS) - 2, 3)}
+NAMES = {os.path.basename(path) for path in COPIES}
+recorded: set[str] = set()
+
+
+def record(path: str) -> None:
+    """Tell the worker that a copy was used."""
+    if path not in recorded:
+        recorded.add(path)
+        with original_open(os.path.join(HERE, "used"), "ab") as file:
+            file.write(os.fsencode(path) + b"\0")
+
+
+def find_copy(file: object) -> str | None:
+    """Return the copy that stands for a file, if there is one."""
+    if not isinstance(file, (str, bytes, os.PathLike)) or os.path.basename(os.fsdecode(file)) not in NAMES:
+        return None
+    path = os.path.realpath(os.fsdecode(file))
+    copy, modified = COPIES.get(path, ("", ""))
+    if not copy or (modified and os.path.exists(path) and str(os.stat(path).st_mtime_ns) != modified):
+        return None  # the trial may have written the file itself
+    record(path)
+    return copy
+
+
+class Open:
+    """The built-in function open. Like that, and unlike a Python function, it does not become a method of a class."""
+
+    def __call__(self, file: object, mode: str = "r", *args: object, **kwargs: object) -> object:
+        """Open the copy if the file is only read. The result has the name of the original."""
+        copy = find_copy(file) if set(mode) <= set("rbt") else None
+        if copy:
+            kwargs.setdefault("opener", lambda _, flags: os.open(copy, flags))
+        untyped_open: Callable[..., object] = original_open
+        return untyped_open(file, mode, *args, **kwargs)
+
+    def __getattr__(self, name: str) -> object:
+        """Return an attribute of the real function."""
+        return getattr(original_open, name)
+
+
+def get_code(loader: SourceFileLoader, name: str) -> CodeType | None:
+    """Compile a module from its copy. The cache of bytecode belongs to the original, so it is neither read nor written."""
+    copy = find_copy(loader.path)
+    return compile(read_bytes(copy), loader.path, "exec", dont_inherit=True) if copy else original_get_code(loader, name)
+
+
+class MainScript:
+    """The finder and loader of the script on the command line.
+
+    Python reads that script without any of the functions above, unless a path hook accepts it as it would an archive.
+    """
+
+    def __init__(self, path: str) -> None:
+        """Accept only the script."""
+        if os.path.abspath(path) != os.path.abspath(sys.argv[0]):
+            raise ImportError
+        sys.path_hooks.remove(MainScript)
+        self.path = path
+
+    def find_spec(self, name: str, target: object = None) -> ModuleSpec:
+        """Describe the script as the module __main__."""
+        loader: Any = self
+        return ModuleSpec(name, loader, origin=self.path)
+
+    def get_code(self, name: str) -> CodeType:
+        """Return code that runs the script in the state that Python would have prepared for it."""
+        sys.path_importer_cache.pop(self.path, None)
+        sys.path[0] = os.path.dirname(os.path.realpath(self.path))
+        prepare = "__spec__ = __package__ = __cached__ = None; __loader__ = __loader__.create_loader()\n"
+        return compile(prepare + "exec(__loader__.get_code(__name__))", "<swath>", "exec", dont_inherit=True)
+
+    def create_loader(self) -> SourceFileLoader:
+        """Return the ordinary loader of the script."""
+        return SourceFileLoader("__main__", self.path)
+
+
+def install() -> None:
+    """Redirect all reads, and then run the module sitecustomize that this one hides."""
+    builtins.open = io.open = Open()  # type: ignore[assignment]
+    io.open_code = lambda path: original_open_code(find_copy(path) or path)
+    SourceFileLoader.get_code = get_code  # type: ignore[assignment, method-assign]
+    script = sys.argv[0] if sys.argv else ""
+    copy = find_copy(script)
+    if copy and (not os.path.exists(script) or read_bytes(script) != read_bytes(copy)):
+        hook: Any = MainScript
+        sys.path_hooks.insert(0, hook)
+
+    sys.path[:] = [entry for entry in sys.path if entry != HERE]
+    own = sys.modules.pop(__name__)
+    try:
+        __import__(__name__)
+    except ModuleNotFoundError as error:
+        if error.name != __name__:
+            raise
+    finally:
+        sys.modules.setdefault(__name__, own)
+
+
+install()

@@ -1,0 +1,213 @@
+package worker
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"swath/internal/environ"
+	"swath/internal/fileio"
+	"swath/internal/lazyregexp"
+	"swath/internal/plural"
+	"swath/internal/shell"
+	"swath/sweeps"
+	"swath/sweeps/command"
+	"swath/worker/code"
+	"swath/worker/exec"
+)
+
+// keptCode is the pinned code of an attempt whose project has been edited; see pinnedcode.go. A view gets copies of its files. In the project,
+// Python reads them through a [code.Overlay], and a shell gets the copy of the script that the command names. Nothing else can be redirected.
+type keptCode struct {
+	edited  []string // the files that differ, relative to the working directory
+	sources *sweeps.SourceText
+	dir     string // the working directory in the copy
+	version string
+	// obstacle says why the attempt runs the edited code after all; empty if it does not.
+	obstacle        string
+	changesAreEdits bool   // see codePin
+	scripts         string // their text, unless changesAreEdits; read when it is needed
+	overlay         code.Overlay
+	redirected      []string // the files that the trial certainly gets from the copy
+}
+
+// isInUse reports whether the attempt runs the pinned code. k may be nil.
+func (k *keptCode) isInUse() bool { return k != nil && k.obstacle == "" }
+
+// files returns the pinned files that have a copy.
+func (k *keptCode) files() []sweeps.SourceFile {
+	return slices.DeleteFunc(slices.Clone(k.sources.Files), func(f sweeps.SourceFile) bool { return f.Role != sweeps.FileOfVersion || f.Omitted })
+}
+
+// codeDir returns the directory in which swath reads the attempt's script and config files.
+func (p *program) codeDir() string {
+	if p.kept.isInUse() {
+		return p.kept.dir
+	}
+	return p.dir
+}
+
+// ownPath matches a shell script's use of its own location, which a copy would change.
+var ownPath = lazyregexp.New(`\$\{?0\b|BASH_SOURCE|\$\{\(%\)`)
+
+// keepPinnedCode decides whether the attempt can run the pinned code.
+func (at *attempt) keepPinnedCode() {
+	k, dir := at.findKeptCode(), at.program.dir
+	at.program.kept = k
+	if !k.isInUse() {
+		return
+	}
+	words := code.CommandWords(k.dir, at.task)
+	for _, f := range k.files() {
+		isNamedShellScript := command.IsShellFile(command.Source{Name: f.Path, Text: []byte(f.Text)}) &&
+			slices.ContainsFunc(words, func(word string) bool { return namesFile(word, dir, f.Path) })
+		isRedirected := at.task.NeedsView() || (isNamedShellScript && !ownPath().MatchString(f.Text))
+		switch {
+		case isRedirected:
+			k.redirected = append(k.redirected, f.Path)
+		case !slices.Contains(k.edited, f.Path):
+		case !fileio.Exists(filepath.Join(dir, f.Path)):
+			k.obstacle = "it was removed"
+		case code.IsScript(f.Path) && filepath.Ext(f.Path) != ".py":
+			k.obstacle = "swath can give only Python another version of a file"
+		}
+	}
+}
+
+// namesFile reports whether a word of a command that runs in a directory is the path of a file there.
+func namesFile(word, dir, name string) bool {
+	return filepath.Join(dir, word) == filepath.Join(dir, name) || filepath.Clean(word) == filepath.Join(dir, name)
+}
+
+// mayBeWrittenByTrial reports whether a change of a pinned file could come from the attempt itself. A file that no script names is only run
+// or imported.
+func (at *attempt) mayBeWrittenByTrial(name string) bool {
+	k := at.program.kept
+	if !k.changesAreEdits && k.scripts == "" {
+		k.scripts = at.agent.provenances.programIn(at, at.program.codeDir()).Text()
+		for i, word := range at.task.Command {
+			if command.IsShellScript(at.task.Command, i) {
+				k.scripts += word
+			}
+		}
+	}
+	return strings.Contains(k.scripts, filepath.Base(name))
+}
+
+// withKeptCode returns the command as it runs the pinned code.
+func (at *attempt) withKeptCode(cmd exec.Command) (exec.Command, error) {
+	k, dir := at.program.kept, at.program.dir
+	if !k.isInUse() {
+		return cmd, nil
+	}
+	at.pooledDir = nil // the overlay is in the attempt's directory
+	attemptDir, err := filepath.Abs(at.dir)
+	if err != nil {
+		return cmd, err
+	}
+	k.overlay.Dir = filepath.Join(attemptDir, "overlay")
+	var files []code.OverlaidFile
+	cmd.Argv = slices.Clone(cmd.Argv)
+	for _, f := range k.files() {
+		file := code.OverlaidFile{Path: filepath.Join(dir, f.Path), Copy: filepath.Join(k.dir, f.Path), MayBeRewritten: at.mayBeWrittenByTrial(f.Path)}
+		files = append(files, file)
+		if at.view != nil || !slices.Contains(k.redirected, f.Path) {
+			continue
+		}
+		for i, word := range cmd.Argv {
+			if namesFile(word, dir, f.Path) {
+				cmd.Argv[i] = file.Copy
+			}
+		}
+		if cmd.Path == file.Path {
+			cmd.Path = file.Copy
+		}
+	}
+	cmd.Env = append(slices.Clip(cmd.Env), environ.Prepend(append(os.Environ(), cmd.Env...), "PYTHONPATH", k.overlay.Dir))
+	cmd.Warm = false // a fork would not load the overlay
+	if !slices.ContainsFunc(k.edited, at.mayBeWrittenByTrial) {
+		at.editNote.Store(new(at.describeIgnoredEdit()))
+	}
+	return cmd, k.overlay.Create(files)
+}
+
+func (at *attempt) describeIgnoredEdit() string {
+	return fmt.Sprintf("%s changed, but the trials keep running the earlier version; hint: to compare the edit, run the sweep file again with --name; "+
+		"hint: to use it for the remaining trials, run `swath resume %s`", plural.List(at.program.kept.edited), shell.Quote(at.task.Sweep))
+}
+
+// concludeKeptCode checks, after the script has ended, that it got the pinned code. wasEdited says that the project's code has changed meanwhile,
+// and the result says whether that may have reached the script.
+func (at *attempt) concludeKeptCode(began time.Time, out sweeps.Outcome, wasEdited bool) bool {
+	k := at.program.kept
+	if k == nil {
+		return wasEdited && !at.hasMissedEdit(began)
+	}
+	isWritten := func(name string) bool { return isWrittenSince(filepath.Join(at.program.dir, name), began) }
+	if slices.ContainsFunc(k.edited, func(name string) bool { return isWritten(name) && at.mayBeWrittenByTrial(name) }) {
+		at.program.kept = nil // nothing shows that the user has edited anything
+		return true
+	}
+	if k.isInUse() && out.Class.FinishesTrial() && slices.ContainsFunc(k.edited, at.mayHaveReadOriginal) {
+		k.obstacle = "the script did not read it with Python's own functions, or its command replaces PYTHONPATH"
+	}
+	if !k.isInUse() || !wasEdited {
+		return wasEdited
+	}
+	return slices.ContainsFunc(k.sources.Files, func(f sweeps.SourceFile) bool {
+		return f.InVersion() && isWritten(f.Path) && (f.Omitted || at.mayHaveReadOriginal(f.Path) || at.mayBeWrittenByTrial(f.Path))
+	})
+}
+
+// mayHaveReadOriginal reports whether a script that has ended may have read a pinned file in the project.
+func (at *attempt) mayHaveReadOriginal(name string) bool {
+	k := at.program.kept
+	gotEditedCopy := slices.ContainsFunc(at.delivery.Files, func(f code.EditedFile) bool { return namesFile(f.Path, k.dir, name) })
+	isOfOtherTrials := strings.Contains(k.sources.Version, " "+name+":") && !strings.Contains(k.version, " "+name+":")
+	switch {
+	case gotEditedCopy, isOfOtherTrials, slices.Contains(k.redirected, name):
+		return false
+	case filepath.Ext(name) == ".py": // the script need not import it
+		return !k.overlay.WasUsed("")
+	}
+	return !k.overlay.WasUsed(filepath.Join(at.program.dir, name))
+}
+
+// provenanceWithKeptCode returns what an attempt has run, given what its project has.
+func (at *attempt) provenanceWithKeptCode(inProject *sweeps.Provenance) *sweeps.Provenance {
+	k := at.program.kept
+	if !k.isInUse() || inProject.Files == nil {
+		return inProject
+	}
+	// The changes are relative to the submitted files, which a later command may have replaced.
+	changes := slices.DeleteFunc(slices.Clone(inProject.Files.Changes), func(c sweeps.FileChange) bool {
+		return slices.ContainsFunc(k.files(), func(f sweeps.SourceFile) bool { return f.Path == c.Path })
+	})
+	for _, f := range k.files() {
+		if !slices.ContainsFunc(at.task.Sources.Files, func(submitted sweeps.SourceFile) bool {
+			return submitted.Path == f.Path && submitted.Digest == f.Digest
+		}) {
+			changes = append(changes, sweeps.FileChange{Path: f.Path, Digest: f.Digest})
+		}
+	}
+	run := *inProject
+	run.Code, run.Commit, run.Dirty = k.version, "", false // the repository may have a later commit
+	return run.WithChanges(changes, inProject.Files.WritesUnknown)
+}
+
+// editNotes says whether an edit of the code has reached the attempt.
+func (at *attempt) editNotes() sweeps.Warnings {
+	k := at.program.kept
+	switch {
+	case k == nil:
+		return nil
+	case k.isInUse():
+		return sweeps.Warnings{sweeps.NewWarning(sweeps.WarnEditIgnored, at.describeIgnoredEdit())}
+	}
+	files := cmp.Or(plural.List(k.edited), "the code")
+	return sweeps.Warnings{sweeps.NewWarning(sweeps.WarnEditApplied, fmt.Sprintf("the edit of %s has reached the trials, because %s", files, k.obstacle))}
+}

@@ -1,0 +1,212 @@
+package worker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"swath/internal/chunk"
+	"swath/internal/fileio"
+	"swath/sweeps"
+	"swath/worker/code"
+	"swath/worker/mirror"
+)
+
+// A local run has no snapshot, so its trials run in the project. Once a file of the code version is edited, they keep the pinned version: the
+// submitted one, or the one that a later command of the user has found. This file decides which that is, and keptcode.go makes a trial run it.
+
+// RunCoordinator is the coordinator of a local run. The worker asks it when an attempt starts, which may be hours after the assignment.
+type RunCoordinator interface {
+	SweepRecord(id sweeps.SweepID) (*sweeps.Sweep, error)
+	SourceText(nameOrID string) (sweeps.SourceText, error)
+	// CodeRenewalTime returns when the user last gave a command that takes the code as it is; zero if none has followed the submission.
+	CodeRenewalTime(id sweeps.SweepID, submitted time.Time) time.Time
+}
+
+// codePin is the pinned version of a sweep's code.
+type codePin struct {
+	mu          sync.Mutex
+	sources     *sweeps.SourceText // without text until an edit needs it
+	hasText     bool
+	lastRenewal time.Time // the latest one that was applied
+	// An attempt has finished without a write to these files, so a change is the user's. Otherwise, rewrites counts the finished attempts.
+	changesAreEdits bool
+	rewrites        int
+}
+
+// codePin returns the pin of the attempt's sweep; nil unless it is a script of a local run.
+func (at *attempt) codePin() *codePin {
+	a, task := at.agent, at.task
+	isScript := task.Trainer == "" && task.SavedFunctionDir() == ""
+	isLocal := a.cfg.RunCoordinator != nil && task.Code.Digest == "" && canEnterDir(task.WorkDir)
+	if !isScript || !isLocal || task.Sources == nil || task.Sources.Version == "" {
+		return nil
+	}
+	return a.codePins.GetOrCompute(at.start.Ref.Sweep, func() *codePin { return &codePin{sources: task.Sources} })
+}
+
+// hasEditedPin reports whether the attempt's project differs from the pinned code.
+func (at *attempt) hasEditedPin() bool {
+	pin := at.codePin()
+	if pin == nil {
+		return false
+	}
+	pin.mu.Lock()
+	defer pin.mu.Unlock()
+	return pin.isEditedIn(at)
+}
+
+// isEditedIn reports whether an attempt's project has another version. The caller holds pin.mu.
+func (pin *codePin) isEditedIn(at *attempt) bool {
+	return !sweeps.SameCode(at.codeVersionIn(at.task.WorkDir), pin.sources.Version)
+}
+
+// codeVersionIn returns the version of the attempt's program in a directory.
+func (at *attempt) codeVersionIn(dir string) string {
+	return strings.TrimSpace(at.agent.provenances.programIn(at, dir).Digest() + at.configVersion(dir))
+}
+
+// findKeptCode returns the code that the attempt runs in place of the project's; nil if the project has the pinned version.
+func (at *attempt) findKeptCode() *keptCode {
+	pin, dir := at.codePin(), at.program.dir
+	if pin == nil || dir != at.task.WorkDir {
+		return nil
+	}
+	pin.mu.Lock()
+	defer pin.mu.Unlock()
+	renewal := at.agent.cfg.RunCoordinator.CodeRenewalTime(at.start.Ref.Sweep, at.task.SweepCreated)
+	isNewCommand := renewal.After(pin.lastRenewal)
+	if isNewCommand {
+		pin.lastRenewal = renewal
+	}
+	const rewritesOfTrials = 2
+	if (!pin.changesAreEdits && pin.rewrites >= rewritesOfTrials) || !pin.isEditedIn(at) {
+		return nil
+	}
+
+	kept := &keptCode{changesAreEdits: pin.changesAreEdits}
+	for _, f := range pin.sources.Files {
+		if f.Role == sweeps.FileOfVersion && code.DigestOf(filepath.Join(dir, f.Path)) != f.Digest {
+			kept.edited = append(kept.edited, f.Path)
+		}
+	}
+	precedesCommand := func(name string) bool {
+		info, err := os.Stat(filepath.Join(dir, name))
+		return err != nil || info.ModTime().Before(renewal)
+	}
+	isWanted := isNewCommand && (kept.edited == nil || slices.ContainsFunc(kept.edited, precedesCommand))
+	if isWanted || at.haveAllTrialsFailed() {
+		pin.sources, pin.hasText = new(recordProject(dir, at.task)), true
+		if isWanted {
+			return nil
+		}
+		kept.obstacle = "all trials had failed"
+		return kept
+	}
+
+	if err := at.copyPinnedCode(pin, kept); err != nil {
+		kept.obstacle = err.Error()
+	}
+	return kept
+}
+
+// haveAllTrialsFailed reports whether the sweep has only failures so far, so that an edit is the fix.
+func (at *attempt) haveAllTrialsFailed() bool {
+	sw, err := at.agent.cfg.RunCoordinator.SweepRecord(at.start.Ref.Sweep)
+	return err == nil && sw.Finished == 0 && (sw.Failed+sw.Retrying > 0 || at.start.Ref.Attempt > 1)
+}
+
+// copyPinnedCode gives kept a directory that shows the project with the pinned files. The caller holds pin.mu.
+func (at *attempt) copyPinnedCode(pin *codePin, kept *keptCode) error {
+	if !pin.hasText {
+		sources, err := at.agent.cfg.RunCoordinator.SourceText(string(at.start.Ref.Sweep))
+		if err != nil || sources.ID != pin.sources.ID {
+			return errors.Join(errors.New("the text of the submitted code is not stored"), err)
+		}
+		pin.sources, pin.hasText = &sources, true
+	}
+	kept.sources = pin.sources
+	project, err := filepath.EvalSymlinks(at.program.dir)
+	if err != nil {
+		return err
+	}
+	m := mirrorOf(snapshotRootOf(project, pin.sources.Dir), pin.sources.Dir)
+	name := "pinned-" + chunk.Digest(fmt.Appendf(nil, "%s %s %v", at.start.Ref.Sweep, pin.sources.Version, m.From))[:16]
+	isReady := func(dir string) bool { return canEnterDir(filepath.Join(dir, "tree")) }
+	dir, _, err := at.agent.cache.ensure(at, name, isReady, func() {}, func(_ context.Context, dir string) error {
+		return writePinnedTree(dir, m, kept.files())
+	})
+	if err != nil {
+		return err
+	}
+	kept.dir = filepath.Join(dir, "tree", m.Work)
+	kept.version = at.codeVersionIn(kept.dir)
+	hasOutsideFiles := slices.ContainsFunc(pin.sources.Files, func(f sweeps.SourceFile) bool { return f.Role == sweeps.FileOutside })
+	if at.agent.provenances.programIn(at, at.program.dir).AbsolutelyNamedFile() != "" && !hasOutsideFiles { // that path leads out of the copy
+		kept.version = pin.sources.Version
+	}
+	lacksText := slices.ContainsFunc(kept.edited, func(name string) bool {
+		return !slices.ContainsFunc(kept.files(), func(f sweeps.SourceFile) bool { return f.Path == name })
+	})
+	if lacksText || !sweeps.SameCode(kept.version, pin.sources.Version) {
+		return errors.New("swath stores no text of files that are binary, ignored by git, or outside the project")
+	}
+	return nil
+}
+
+// snapshotRootOf returns the project that has a working directory at a path with slashes.
+func snapshotRootOf(workDir, inProject string) string {
+	return strings.TrimSuffix(workDir, string(filepath.Separator)+filepath.FromSlash(inProject))
+}
+
+// writePinnedTree creates the subdirectory "tree" with some files, and with links to the project's others.
+func writePinnedTree(dir string, m mirror.Mirror, files []sweeps.SourceFile) error {
+	m.To = filepath.Join(dir, "tree.part")
+	err := errors.Join(recreateDir(dir), os.MkdirAll(filepath.Join(m.To, m.Work), 0o755))
+	for _, f := range files {
+		path, mode := filepath.Join(m.To, m.Work, f.Path), os.FileMode(0o644)
+		if f.Executable {
+			mode = 0o755
+		}
+		if !fileio.Contains(m.To, path) {
+			return fmt.Errorf("%w: %s is not in the project", sweeps.ErrInvalid, f.Path)
+		}
+		err = errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(f.Text), mode))
+	}
+	if err == nil {
+		_, err = m.Build()
+	}
+	if err != nil {
+		return err
+	}
+	return os.Rename(m.To, filepath.Join(dir, "tree"))
+}
+
+// recordCodeWrites learns from a finished attempt whether trials write the files of the code version, as a wrapper with sed does.
+func (at *attempt) recordCodeWrites(began time.Time) {
+	pin := at.codePin()
+	if pin == nil {
+		return
+	}
+	pin.mu.Lock()
+	defer pin.mu.Unlock()
+	if pin.changesAreEdits {
+		return
+	}
+	pin.rewrites++
+	pin.changesAreEdits = !slices.ContainsFunc(pin.sources.Files, func(f sweeps.SourceFile) bool {
+		return f.Role == sweeps.FileOfVersion && isWrittenSince(filepath.Join(at.program.dir, f.Path), began)
+	})
+}
+
+func isWrittenSince(path string, since time.Time) bool {
+	const clockTick = 10 * time.Millisecond // by which the times of files lag
+	info, err := os.Stat(path)
+	return err == nil && info.ModTime().After(since.Add(-clockTick))
+}
