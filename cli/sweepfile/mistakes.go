@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"swath/sweeps"
+	"swath/sweeps/command"
+	"swath/sweeps/pyformat"
 	"swath/sweeps/spec"
 )
 
@@ -60,4 +62,42 @@ func (f *File) lintUnitRanges() (all []lintWarning) {
 		}
 	}
 	return all
+}
+
+// lintUnquotedStrings finds values such as no, which the script expects as written, but gets as YAML has read them.
+func (f *File) lintUnquotedStrings() (all []lintWarning) {
+	for _, p := range f.Spec.Space.Parameters() {
+		for _, u := range p.Unquoted {
+			if f.Spec.Trainer == "" && f.expectsAsWritten(p.Name, u) {
+				all = append(all, lintWarning{
+					FileError: f.Spec.ErrorAt(p.Name, "the script expects %q for %s, but gets %q", u.Written, p.Name, pyformat.Str(u.Value)),
+					isSevere:  true, isMistake: true,
+					hint: fmt.Sprintf("write %q with the quotes", u.Written),
+				})
+			}
+		}
+	}
+	return all
+}
+
+// expectsAsWritten reports whether a string option has a value among its choices, or is compared with it, only as the file spells it.
+// The type alone proves nothing, because many scripts convert such a string themselves.
+func (f *File) expectsAsWritten(name string, u spec.UnquotedValue) bool {
+	program := f.script()
+	if kind := program.ValueKind(name, nil); kind != command.DeclaredString && kind != command.UntypedString {
+		return false
+	}
+	if program.ExpectedIfInvalid(name, u.Value) != "" {
+		return program.ExpectedIfInvalid(name, u.Written) == ""
+	}
+	attribute := regexp.QuoteMeta(strings.ReplaceAll(name, "-", "_"))
+	comparison := regexp.MustCompile(`(?m)^[^#\n]*\b` + attribute + ` *[=!]= *` + quotedPattern(u.Written))
+	received := regexp.MustCompile(`(?i)` + quotedPattern(pyformat.Str(u.Value)))
+	source := f.Program().Text()
+	return comparison.MatchString(source) && !received.MatchString(source)
+}
+
+// quotedPattern returns a regular expression for a string literal with this text.
+func quotedPattern(text string) string {
+	return `["']` + regexp.QuoteMeta(strings.ToValidUTF8(text, "")) + `["']`
 }

@@ -1,6 +1,7 @@
 package sweepfile
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"strings"
@@ -14,12 +15,24 @@ func TestOnlyAProofInTheScriptRefusesASweep(t *testing.T) {
 	const parser = "import argparse\np = argparse.ArgumentParser()\np.add_argument('--dropout', type=float)\n"
 	const parse, program = "p.parse_args()\n", "program: train.py\n"
 	const onlyDropout = "command: [python, train.py, --dropout, '${dropout}']\n"
+	norm := func(declaration, condition string) string {
+		return parser + "p.add_argument('--norm', " + declaration + ")\na = " + parse + "if " + cmp.Or(condition, "a.norm") + ": pass\n"
+	}
 	for _, c := range []struct{ script, start, parameters, want string }{
 		{"LR = 0.01\n", program, "lr: {values: [0.1, 0.2]}", "not to read lr"},
 		{"LAYERS = 1\n", program, "layers: {values: [1, 2]}", "not to read layers"},
 		{parser + parse, program, "lr: {values: [0.1, 0.2]}", "no option for lr"},
 		{parser + parse, "command: [python, train.py]\n", "dropout: {values: [0.1, 0.2]}", "passes dropout to no program"},
 		{parser + parse, program, "dropout: {min: 0, max: 1}", "min: 0.0, max: 1.0"},
+		{norm("choices=['no', 'batch']", ""), program, "norm: {values: [no, batch]}", `expects "no" for norm, but gets "False"`},
+		{norm("type=str", "a.norm == 'no'"), program, "norm: {value: no}", `write "no" with the quotes`},
+		{norm("", "a.norm != '3.10'"), program, "norm: {values: [3.9, 3.10]}", `but gets "3.1"`},
+
+		{norm("type=str", "a.norm == 'no'"), program, "norm: {values: ['no', batch]}", ""},
+		{norm("type=str", "a.norm == 'no' or a.norm == 'False'"), program, "norm: {values: [no, batch]}", ""},
+		{norm("type=str", "True: pass  # a.norm == 'no'"), program, "norm: {values: [no, batch]}", ""},
+		{norm("default='no'", "strtobool(a.norm)"), program, "norm: {values: [yes, no]}", ""},
+		{norm("type=to_bool", "a.norm == 'no'"), program, "norm: {values: [yes, no]}", ""},
 
 		{parser + parse, program, "dropout: {min: 0, max: 1, distribution: int_uniform}", ""},
 		{parser + parse, program, "dropout: {min: 0, max: 2}", ""},

@@ -176,9 +176,15 @@ func (d *decoder) warnOfSurprisingType(n *yaml.Node, v any) {
 	}
 }
 
-// warnOfUnquotedStrings warns of values that are probably meant as text, judging by their neighbours: 3.10 after 3.9, or no for
-// Norway. Programs that take on and off mostly want the words.
-func (d *decoder) warnOfUnquotedStrings(list []*yaml.Node, values []any) {
+// UnquotedValue is a value such as no or 3.10, which may be meant as a string, but is read as a boolean or a number.
+type UnquotedValue struct {
+	Written string
+	Value   any
+}
+
+// checkUnquotedStrings warns of values that are probably meant as text, judging by their neighbours: 3.10 after 3.9, or no for
+// Norway. Programs that take on and off mostly want the words. It returns the values of which the script may prove that.
+func (d *decoder) checkUnquotedStrings(list []*yaml.Node, values []any) (unquoted []UnquotedValue) {
 	hasStrings := false
 	decimals := map[int]bool{} // the numbers of decimal places in use: beside 1.25, 1.50 is only aligned
 	for i, v := range values {
@@ -195,15 +201,18 @@ func (d *decoder) warnOfUnquotedStrings(list []*yaml.Node, values []any) {
 			continue
 		}
 		b, isBool := v.(bool)
-		isWordAmongStrings := isBool && hasStrings && yesOrNo().MatchString(n.Value)
-		if isWordAmongStrings || (isBool && onOrOff().MatchString(n.Value)) {
-			d.warnf(n, "%s is read as %t, as in W&B; hint: quote it if it is meant as a string", n.Value, b)
+		if isBool && yesOrNo().MatchString(n.Value) {
+			unquoted = append(unquoted, UnquotedValue{n.Value, v})
+			if hasStrings || onOrOff().MatchString(n.Value) {
+				d.warnf(n, "%s is read as %t, as in W&B; hint: quote it if it is meant as a string", n.Value, b)
+			}
 		}
 		if m := trailingZero().FindStringSubmatch(n.Value); m != nil && !decimals[len(m[1])] {
 			d.warnf(n, "%s is read as the number %s; hint: quote it if it is a version", n.Value, pyformat.Str(v))
-			return
+			return append(unquoted, UnquotedValue{n.Value, v})
 		}
 	}
+	return unquoted
 }
 
 // clockNotationHint says how to write a length of time that is given as on a clock; empty if the text is not such a time.

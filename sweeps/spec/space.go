@@ -68,6 +68,7 @@ type param struct {
 	boundsInFile    string // for display; empty for values that are listed
 	mayMeanFraction bool   // see [ParameterInfo]
 	hasLogStep      bool   // the values come from a step that multiplies
+	unquoted        []UnquotedValue
 
 	mu, sigma, a, b         float64   // parameters of the distributions that have them
 	q                       number    // for a distribution with rounding: values are multiples of it
@@ -184,6 +185,7 @@ type ParameterInfo struct {
 	Text string
 	// MayMeanFraction says that its range is 0 to 1, and has only these two values because the bounds lack a decimal point.
 	MayMeanFraction bool
+	Unquoted        []UnquotedValue
 }
 
 // PossibleInputFiles returns the values that may name files which trials read. If all trials get the name of one JSON file, they more likely write it.
@@ -206,7 +208,7 @@ func (s *Space) Parameters() []ParameterInfo {
 		if p.zipMembers != nil {
 			continue
 		}
-		info := ParameterInfo{Name: p.name(), Distribution: p.dist, Size: p.gridSize(), MayMeanFraction: p.mayMeanFraction}
+		info := ParameterInfo{Name: p.name(), Distribution: p.dist, Size: p.gridSize(), MayMeanFraction: p.mayMeanFraction, Unquoted: p.unquoted}
 		if p.when != nil {
 			info.When = p.when.source
 		}
