@@ -2,6 +2,8 @@ package sweepfile
 
 import (
 	"fmt"
+	"path"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -10,6 +12,7 @@ import (
 	"swath/sweeps/command"
 	"swath/sweeps/pyformat"
 	"swath/sweeps/spec"
+	"swath/worker/code"
 )
 
 // This file has the findings of lint.go that the script's source proves. Like [spec.Spec.Mistakes], they keep a new sweep from starting.
@@ -95,6 +98,24 @@ func (f *File) expectsAsWritten(name string, u spec.UnquotedValue) bool {
 	received := regexp.MustCompile(`(?i)` + quotedPattern(pyformat.Str(u.Value)))
 	source := f.Program().Text()
 	return comparison.MatchString(source) && !received.MatchString(source)
+}
+
+// readsOnlyOriginal reports whether the script has no other way to a config file than its absolute path, which misses a trial's copy.
+func (f *File) readsOnlyOriginal(file string) bool {
+	literal := regexp.MustCompile(`(?m)^[^#\n]*` + quotedPattern(filepath.Join(f.WorkDir, file)))
+	source := f.Program().Text()
+	mentions := strings.Count(fmt.Sprint(source, f.Spec.Task().Command, f.Spec.Env, f.firstParams()), path.Base(file))
+	return f.script().IsFullyKnown() && !command.MayAskForParameters(source) && mentions > 0 && len(literal.FindAllString(source, -1)) == mentions
+}
+
+// variesOnlyIn reports whether a config file is the only way in which one of the varied parameters reaches the script.
+func (f *File) variesOnlyIn(file string) bool {
+	all := f.parameterDestinations()
+	invocation := f.script().Parse(f.Spec.Task().Command)
+	return slices.ContainsFunc(all, func(d code.Destination) bool {
+		goesElsewhere := slices.ContainsFunc(all, func(other code.Destination) bool { return other.Parameter == d.Parameter && other.File != file })
+		return !goesElsewhere && !invocation.Mentions(d.Parameter) && f.mustReachScript(d.Parameter)
+	})
 }
 
 // quotedPattern returns a regular expression for a string literal with this text.

@@ -52,3 +52,39 @@ func TestOnlyAProofInTheScriptRefusesASweep(t *testing.T) {
 		}
 	}
 }
+
+func TestAConfigThatIsOnlyOpenedByItsAbsolutePathRefusesASweep(t *testing.T) {
+	t.Parallel()
+	const load = "import json\nprint(json.load(open('ORIGINAL'))['lr'])\n"
+	const parser = "import argparse, json\np = argparse.ArgumentParser()\np.add_argument('--config', default='ORIGINAL')\n"
+	const parse, program = "json.load(open(p.parse_args().config))\n", "program: train.py\n"
+	const varied = "lr: {values: [0.1, 0.2]}"
+	for _, c := range []struct {
+		script, start, parameters string
+		isRefused                 bool
+	}{
+		{load, program, varied, true},
+		{parser + parse, program, varied, true},
+
+		{load, program, "lr: {value: 0.1}", false},
+		{load + "json.load(open('c.json'))\n", program, varied, false},
+		{"import json\n# open('ORIGINAL')\njson.load(open('c' + '.json'))['lr']\n", program, varied, false},
+		{load + "import swath\nswath.params()\n", program, varied, false},
+		{parser + parse, "command: [python, train.py, --config, c.json]\n", varied, false},
+		{parser + parse, program, varied + ", config: {value: c.json}", false},
+		{parser + "p.add_argument('--lr')\n" + parse, "command: [python, train.py, --lr, '${lr}']\n", varied, false},
+	} {
+		dir := t.TempDir()
+		config := filepath.Join(dir, "c.json")
+		for path, text := range map[string]string{config: `{"lr": 1}`, filepath.Join(dir, "train.py"): strings.ReplaceAll(c.script, "ORIGINAL", config)} {
+			if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
+		source := c.start + "method: grid\nsettings: [c.json]\nparameters: {" + c.parameters + "}\n"
+		_, _, err := PrepareRequest(&sweeps.Submission{File: "s.yaml", Source: []byte(source), WorkDir: dir}, true, func() ([]sweeps.WorkerStatus, error) { return nil, nil })
+		if (err != nil) != c.isRefused || (err != nil && !strings.Contains(err.Error(), "by an absolute path")) {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
