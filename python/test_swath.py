@@ -854,10 +854,14 @@ class Notebook(InDirectory):
             exec(source, names)
             self.assertEqual(115, swath.run(names["train"], {"name": ["b"]}, home=self.home).best["value"])
 
+    def test_an_unknown_argument_is_refused(self) -> None:
+        for arguments, hint in ({"trails": 3}, "did you mean trials"), ({"epochs": 3}, "as parameters"):
+            with self.assertRaisesRegex(TypeError, f"unknown argument .*\nhint: .*{hint}"):
+                swath.run(lambda x: x, {"x": 1}, home=self.home, **arguments)
+
     def test_warnings_come_before_anything_runs(self):
         generator = random.Random(0)
         for arguments, text in (
-            ({"trails": 3}, "unknown argument trails has no effect\nhint: did you mean trials"),
             ({"sampler": object()}, "hint: pass method"),
             ({"repeat": 2}, "random generator generator in the same state"),
         ):
@@ -980,11 +984,11 @@ class Inputs(InDirectory):
             os.chdir("..")
 
     def test_only_a_specific_filter_hides_a_warning(self):
-        for text, shown in ("unknown argument", False), ("", True):
+        for text, shown in ("the argument sampler", False), ("", True):
             with warnings.catch_warnings(), self.assertRaisesRegex(TypeError, "no search space"):
                 warnings.filterwarnings("ignore", text)
-                swath.run(lambda x, y: x, directon="maximize", home=self.home)
-            self.assertEqual(shown, "did you mean direction?" in self.stderr.getvalue())
+                swath.run(lambda x, y: x, sampler=object(), home=self.home)
+            self.assertEqual(shown, "hint: pass method" in self.stderr.getvalue())
 
     def test_a_missing_return_is_named(self):
         (warning, *_) = swath.run(lambda x: None, {"x": 1}, home=self.home).warnings
