@@ -94,6 +94,9 @@ func (c *Coordinator) auditEntryForEvent(state *dispatch.State, ev dispatch.Even
 	case dispatch.Pause:
 		return &sweeps.AuditEntry{Command: "pause", Sweep: e.Sweep}
 	case dispatch.Resume:
+		if e.AcceptsMixOf != nil {
+			return &sweeps.AuditEntry{Command: "resume", Sweep: e.Sweep, Detail: "accepted the mixed results"}
+		}
 		return &sweeps.AuditEntry{Command: "resume", Sweep: e.Sweep}
 	case dispatch.Remove:
 		return &sweeps.AuditEntry{Command: "rm", Sweep: e.Sweep}

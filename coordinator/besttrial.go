@@ -45,6 +45,9 @@ func (c *Coordinator) findBestTrial(sw *sweeps.Sweep, selector string) (*sweeps.
 	case c.checks.ObjectiveCandidates(sw, parsed.spec).WithholdWinner():
 		return nil, noBestError(fmt.Sprintf("the metric %q is ambiguous", objective), fmt.Sprintf("`swath status %s` lists the candidates", sw.Name))
 	}
+	if err := c.recordedWarnings(sw).MixedResultsError(sw.Name); err != nil {
+		return nil, err
+	}
 	best := noBest
 	if objective == "" {
 		best = 0
@@ -120,7 +123,7 @@ func (c *Coordinator) winningTrials(sw *sweeps.Sweep) ([]int64, error) {
 // missingModelWarnings warns about the winners of an ended sweep whose models were deleted. That happens if more configurations could
 // win than are kept, and if an edit or a discarded trial changes the ranking.
 func (c *Coordinator) missingModelWarnings(st *sweeps.SweepStatus, file *spec.Spec, others sweeps.Warnings) (list sweeps.Warnings) {
-	if !st.State.Terminal() || file.DiscardFinalModel || st.MayBe.WithholdWinner() || !c.savesModels(st.Sweep) {
+	if !st.State.Terminal() || file.DiscardFinalModel || st.MayBe.WithholdWinner() || c.HasMixedResults(st.Sweep) || !c.savesModels(st.Sweep) {
 		return nil
 	}
 	indices, err := c.winningTrials(st.Sweep)

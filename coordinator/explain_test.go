@@ -65,7 +65,7 @@ attempt 1 on worker host-a, ran for 5s, ended TIME: exit: exit code 3
 		if diff := cmp.Diff(want, strings.Join(why, "\n")); diff != "" {
 			t.Errorf("(-want +got)\n%s", diff)
 		}
-		if st := w.sweep("s"); len(st.AllWarnings.Notes()) != 1 || !strings.Contains(st.AllWarnings.Notes()[0], "versions of the code: the code changed after trial 0") {
+		if st := w.sweep("s"); len(st.AllWarnings.Notes()) != 1 || !strings.Contains(st.AllWarnings.Notes()[0], "the code was edited while trial 0 ran") {
 			t.Errorf("notes %q", st.AllWarnings.Notes())
 		}
 	})

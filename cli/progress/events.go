@@ -90,7 +90,7 @@ func (v *jsonView) emitProgress(p *sweeps.Progress, interval time.Duration) erro
 	}
 	v.lastPrintTime = at
 	e := apijson.Event{Event: "progress", Sweep: apijson.FromSweep(&p.SweepStatus), Workers: p.Workers, Slots: p.Slots}
-	if v.bestSoFar().feasible {
+	if v.bestSoFar().feasible && !p.HasMixedResults() {
 		e.Best = &v.best.row
 	}
 	if o, ok := v.eta(p, at); ok {
@@ -153,6 +153,9 @@ func (v *jsonView) printResults(_ context.Context, _ *home.Client, end *sweepOut
 	v.printNewWarnings(end.warnings(v.f.Spec), "")
 	v.emitWarnings(end.Progress)
 	best := end.ranking(v.f.Spec).Summary(end.rows)
+	if end.HasMixedResults() {
+		best.Best, best.Nearest = nil, nil
+	}
 	sweep := apijson.FromSweep(&end.SweepStatus)
 	if end.summary != nil {
 		sweep.Answer = end.summary.TruncateForJSON()

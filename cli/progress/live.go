@@ -62,7 +62,7 @@ func (v *liveView) update(p *sweeps.Progress) error {
 		lines = append(lines, "  paused: "+pauseReason(p))
 	}
 	lines = append(lines, v.waitLines(p, at, width)...)
-	if best := v.bestSoFar().String(); best != "" && !p.MayBe.WithholdWinner() {
+	if best := v.bestSoFar().String(); best != "" && !p.WithholdsWinner() {
 		lines = append(lines, "  best so far: "+best+":"+v.best.FormatParameters())
 	}
 	var running []*sweeps.Trial

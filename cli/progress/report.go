@@ -33,6 +33,7 @@ func (r *reporter) printResults(ctx context.Context, cl *home.Client, end *sweep
 	file := r.f.Spec
 	width, onTerminal := console.TerminalWidth(r.a.Stdout)
 	opt := analysis.ReportOptions{MaxWidth: cmp.Or(width, pipeWidth), Conclusion: end.summary, ObjectiveCandidates: end.MayBe, Derived: file.IsDerived(file.Objective.Name)}
+	opt.HasMixedResults = end.HasMixedResults()
 	opt.ErrorsSince = r.errors.since
 	opt.WorkerFaults = queryWorkerFaults(ctx, cl, end.Sweep)
 	opt.LogsCommand = func(trial int64) string {
@@ -43,6 +44,9 @@ func (r *reporter) printResults(ctx context.Context, cl *home.Client, end *sweep
 		opt.Duration = console.Duration(end.Sweep.Ended.Sub(end.Created))
 	}
 	winners := end.ranking(file).SelectWinners("")
+	if end.HasMixedResults() {
+		winners = nil
+	}
 	const fewParts = 4 // a longer comparison fills the screen
 	hasRoom := len(winners) <= 1 && (end.summary == nil || len(end.summary.Parts) <= fewParts)
 	if end.BestLine != nil && hasRoom {
@@ -86,7 +90,8 @@ func (r *reporter) printResults(ctx context.Context, cl *home.Client, end *sweep
 		r.a.Note("%s: %s", end.State, end.Reason)
 	}
 	lostModels := end.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnReplacedModel })
-	for _, w := range slices.Concat(lostModels, end.resultWarnings()) { // they may have been printed hours ago
+	repeated := end.resultWarnings().WithoutKind(sweeps.WarnMixedResults) // the results have just said that
+	for _, w := range slices.Concat(lostModels, repeated) {               // they may have been printed hours ago
 		text := w.Message()
 		if w.Kind == sweeps.WarnTiedObjectives { // the next step does not give its hint
 			text = w.String()
@@ -151,7 +156,7 @@ func (e *sweepOutcome) suggestedRankingCheck(file *spec.Spec) *analysis.SeedChec
 // canExtend reports whether swath extend would accept the best trials. It refuses if a part of the grid has not run.
 func (e *sweepOutcome) canExtend(file *spec.Spec) bool {
 	plan, err := file.Plan()
-	return e.State == sweeps.SweepFinished && !e.MayBe.WithholdWinner() && err == nil && !plan.DisplacesPlannedTrial(e.Next)
+	return e.State == sweeps.SweepFinished && !e.WithholdsWinner() && err == nil && !plan.DisplacesPlannedTrial(e.Next)
 }
 
 // describeUntriedValues names the values of the user's own line if no trial has them, because they may beat the winner.
@@ -234,6 +239,12 @@ func (e *sweepOutcome) nextStep(file *spec.Spec, slotsFlag string) string {
 	switch {
 	case e.State == sweeps.SweepRunning:
 		return "" // the note on the interruption has the step
+	case e.State.Terminal() && e.HasMixedResults():
+		var fixes []string
+		for _, w := range e.AllWarnings.AboutMix() {
+			fixes = append(fixes, w.Fix)
+		}
+		return strings.Join(fixes, "; ")
 	case file.OutOfTime(e.Sweep):
 		return "to continue the sweep, " + file.DescribeTimeLimitRaise(e.Sweep)
 	case e.PausedForObjective && file.AwaitsObjective():

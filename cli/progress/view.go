@@ -211,7 +211,7 @@ func (v *logView) printLineIfDue(p *sweeps.Progress, at time.Time) {
 	}
 	v.lastPrintTime, v.counts = at, p.Counts
 	line := v.progressLine(p, at)
-	if best := v.bestSoFar().String(); best != "" && !p.MayBe.WithholdWinner() {
+	if best := v.bestSoFar().String(); best != "" && !p.WithholdsWinner() {
 		line += ", best " + best
 	}
 	if i := slices.IndexFunc(p.Running, func(t *sweeps.Trial) bool { return len(t.Metrics) > 0 }); i >= 0 && p.Begun == 1 {

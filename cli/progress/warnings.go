@@ -99,6 +99,10 @@ func warningKey(w sweeps.Warning) string {
 	switch w.Kind {
 	case sweeps.WarnRefused, sweeps.WarnCodeChanged, sweeps.WarnDataChanged, sweeps.WarnStorage:
 		return string(w.Kind)
+	case sweeps.WarnPackages:
+		if w.Trial == sweeps.WholeSweep { // its text lists the outdated trials so far
+			return string(w.Kind)
+		}
 	case sweeps.WarnSilent: // its text has a time
 		return fmt.Sprint(w.Kind, w.Trial)
 	}

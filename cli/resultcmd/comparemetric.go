@@ -43,7 +43,7 @@ func (a *commands) compareByMetric(ctx context.Context, names []string, opt meth
 		a.printResultWarnings(st, prefix)
 		lacksTable := summary.Parts != nil && summary.Table == nil
 		switch {
-		case st.MayBe.WithholdWinner() || len(file.Objectives()) != 1 || lacksTable:
+		case st.WithholdsWinner() || len(file.Objectives()) != 1 || lacksTable:
 			return checkComparable(st, file, summary)
 		case summary.Parts != nil && len(names) > 1:
 			return fmt.Errorf("%w: sweep %q has several winners\nhint: name only this sweep, or select one winner with --where", sweeps.ErrInvalid, st.Name)

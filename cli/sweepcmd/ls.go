@@ -187,7 +187,7 @@ func (a *commands) formatWinnerValue(ctx context.Context, cl *home.Client, liste
 	if file == nil || st.Counts.Finished == 0 {
 		return "-"
 	}
-	if st.MayBe.WithholdWinner() || file.ParetoObjectives() != nil { // it has no single winner
+	if st.WithholdsWinner() || file.ParetoObjectives() != nil { // it has no single winner
 		return "-"
 	}
 	found, err := a.query.QueryWithStatus(ctx, cl, st, results.Question{Sort: "index", Shortlist: true}, "", "")

@@ -2,6 +2,7 @@ package sweepcmd
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -56,6 +57,9 @@ failures. Stopped trials run again, and the remaining trials start. A sweep that
 time limit, gets the whole limit again. A pattern resumes only paused sweeps, and names the cancelled and interrupted
 ones that it skips.
 
+If a sweep has ended without a winner because its code, data or packages changed while it ran, resume only accepts the
+mixed results, and runs nothing. To continue such a sweep after it was cancelled, resume it a second time.
+
 If no coordinator is running, this process runs the sweep to its end, like swath run. The flags for slots, resources, disk
 and the dashboard apply only in that case.`,
 		Example: `  swath resume vit-heads
@@ -63,6 +67,9 @@ and the dashboard apply only in that case.`,
 	}
 	runOnSelection(cmd, func(ctx context.Context, selected *selection) error {
 		return a.forEachSweep(ctx, selected, func(sw *sweeps.Sweep) bool { return sw.State == sweeps.SweepPaused }, func(sweep string) error {
+			if accepted, err := a.acceptMixedResults(ctx, sweep); accepted || err != nil {
+				return err
+			}
 			return a.local.ApplyAndRun(ctx, sweep, a.JSON, func(ctx context.Context, cl *home.Client) (*sweeps.SweepStatus, error) {
 				return a.resume(ctx, cl, sweep)
 			})
@@ -88,6 +95,32 @@ func (a *commands) noteResumableByName(cl *home.Client, skipped []*sweeps.SweepS
 	}
 	a.Note("note: skipping these cancelled or interrupted sweeps: %s\nhint: to continue one, name it, as in `swath resume %s`", plural.List(names), names[0])
 	return true
+}
+
+// acceptMixedResults accepts the mix that withholds the winner of a sweep that has ended, and reports whether there was one. It looks before
+// a worker starts, because the results that one brings back may end an interrupted sweep, whose mix the user has never seen.
+func (a *commands) acceptMixedResults(ctx context.Context, sweep string) (accepted bool, err error) {
+	cl, err := a.Config.Connect(ctx, home.ToWork, sweep)
+	if err != nil {
+		return false, err
+	}
+	st, err := cl.Sweep(ctx, sweep)
+	cl.Close()
+	if err != nil || !st.State.Terminal() || !st.HasMixedResults() {
+		return false, err
+	}
+	if cl, err = a.Config.Connect(ctx, home.ToEnd, sweep); err != nil {
+		return false, err
+	}
+	defer cl.Close()
+	if st, _, err = cl.Rerun(ctx, string(st.ID), sweeps.AcceptMix()); err != nil {
+		return false, err
+	}
+	text := fmt.Sprintf("accepted the mixed results of %s, so `swath best %[1]s` names its winner; no trial runs", st.Name)
+	if st.State == sweeps.SweepCancelled {
+		text += fmt.Sprintf("\nhint: to continue the sweep, run `swath resume %s` again", st.Name)
+	}
+	return true, a.printResult(sweepEvent{Event: "resumed", Sweep: apijson.FromSweep(st)}, "%s", a.WithConnFlags(text))
 }
 
 func (a *commands) resume(ctx context.Context, cl *home.Client, sweep string) (*sweeps.SweepStatus, error) {

@@ -276,7 +276,7 @@ func (a *commands) printStatus(
 	}
 
 	hasSeveralWinners := summary != nil && (len(summary.ParetoFront) > 0 || summary.Parts != nil)
-	if best.Trial != nil && !st.MayBe.WithholdWinner() && !hasSeveralWinners {
+	if best.Trial != nil && !st.WithholdsWinner() && !hasSeveralWinners {
 		printRow("best", "%s:%s", best, best.FormatParameters())
 	}
 	if scores := finalScores(st, summary); scores != "" {

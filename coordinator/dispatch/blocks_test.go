@@ -39,7 +39,7 @@ func (f *fleet) measure(plan simPlan) (run sweepRun) {
 		}
 		if sw := f.records["s"]; sw.State == sweeps.SweepPaused && sw.Counts.Running == 0 {
 			run.pauses++
-			f.step(Resume{"s"})
+			f.step(Resume{Sweep: "s"})
 			continue
 		}
 		if f.now.Sub(lastBusy) > 2*maxTryDelay || f.now.Sub(begun) > 7*24*time.Hour {

@@ -38,7 +38,7 @@ func (s *sim) fault() {
 		}
 	case 8, 9:
 		s.command(func(id sweeps.SweepID) Event {
-			return []Event{Pause{id, s.rng.IntN(2) == 0}, Resume{id}, Resume{id}, Admit{w.ID, false}, Admit{w.ID, true}}[s.rng.IntN(5)]
+			return []Event{Pause{id, s.rng.IntN(2) == 0}, Resume{Sweep: id}, Resume{Sweep: id}, Admit{w.ID, false}, Admit{w.ID, true}}[s.rng.IntN(5)]
 		})
 	case 10: // a user reruns what failed or was cancelled
 		if ids := slices.Sorted(maps.Keys(s.disk.sweeps)); len(ids) > 0 {
@@ -276,7 +276,7 @@ func (s *sim) relent() {
 	}
 	for _, id := range slices.Sorted(maps.Keys(s.disk.sweeps)) {
 		if sw := s.disk.sweeps[id]; sw.State == sweeps.SweepPaused || !sw.State.Terminal() && len(sw.Exclusions) > 0 {
-			s.turn(Resume{id})
+			s.turn(Resume{Sweep: id})
 			s.resumed++
 		}
 	}

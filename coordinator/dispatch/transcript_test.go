@@ -163,7 +163,7 @@ func (s *story) event(line string) string {
 	case "pause":
 		ev = Pause{Sweep: sweeps.SweepID(arg(0)), Now: args["now"] != ""}
 	case "resume":
-		ev = Resume{sweeps.SweepID(arg(0))}
+		ev = Resume{Sweep: sweeps.SweepID(arg(0))}
 	case "remove":
 		ev = Remove{sweeps.SweepID(arg(0))}
 	case "rerun":

@@ -37,6 +37,9 @@ func (s *Server) serveWinners(w http.ResponseWriter, r *http.Request, c *coordin
 	if len(d.parts) > 0 {
 		return fmt.Errorf("%w: each sweep has its own winner\nhint: name one sweep", sweeps.ErrInvalid)
 	}
+	if sw, err := c.SweepRecord(sweeps.SweepID(r.PathValue("sweep"))); err == nil && c.HasMixedResults(sw) {
+		return writeJSON(w, []winner{})
+	}
 	where := requestedFilter(r)
 	list, err := memoize(d, "best "+where, func() ([]winner, error) { return d.winners(where) })
 	if err != nil {

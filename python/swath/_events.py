@@ -34,6 +34,7 @@ class ProgressEvent(SweepStatus, total=False):
     page: str  # the dashboard's URL
     left_s: float
     best: TrialRow
+    mixed_results: bool
     trial: TrialRow
     error: str
 
@@ -44,6 +45,7 @@ class ErrorEvent(TypedDict, total=False):
     kind: str
     exit_code: int
     parameters: list[str]
+    warnings: list[Any]
 
 
 class Winner(TypedDict, total=False):

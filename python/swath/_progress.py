@@ -60,7 +60,7 @@ class Progress:
         """Take an event, and show it."""
         self.last = event
         self._dashboard_url = event.get("page") or self._dashboard_url
-        self._best = event.get("best") or self._best
+        self._best = {} if event.get("mixed_results") else event.get("best") or self._best
         if event["event"] == "progress":
             self._seconds_left = event.get("left_s", 0.0)
         self._metric = self._metric or (event.get("read_from") or {}).get("metric", "")

@@ -23,6 +23,8 @@ type ReportOptions struct {
 	ObjectiveCandidates sweeps.ObjectiveCandidates
 	// Derived says that the objective is a derived metric, so that ObjectiveCandidates is about one of its inputs.
 	Derived bool
+	// HasMixedResults is as in [sweeps.SweepStatus].
+	HasMixedResults bool
 	// Conclusion is the summary of the trials. If it is nil, Report computes it.
 	Conclusion *Conclusion
 	// Output says where the best trial's result and output are.
@@ -75,6 +77,8 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 	}
 	var lines, notes []Line
 	switch {
+	case opt.HasMixedResults:
+		b.WriteString("\nbest trial: in doubt, because the results mix versions\n")
 	case len(goals) > 0:
 		notes = conclusion.writeParetoFrontCaption(&b, summary, goals)
 	case !opt.ObjectiveCandidates.WithholdWinner() || summary.HasIdenticalResults:
@@ -96,7 +100,7 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 func (c *Conclusion) writeSummaryTable(b *bytes.Buffer, d *results.Dataset, opt ReportOptions) error {
 	ranking := c.Ranking()
 	switch {
-	case opt.ObjectiveCandidates.WithholdWinner() || len(ranking.parts()) == 0: // no winner, so the trials are listed below
+	case opt.HasMixedResults || opt.ObjectiveCandidates.WithholdWinner() || len(ranking.parts()) == 0: // no winner, so the trials are listed below
 	case c.Table != nil:
 		fmt.Fprintln(b, strings.Join(c.Table.briefLines(opt.MaxWidth, opt.CompareCommand), "\n"))
 		return nil

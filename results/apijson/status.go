@@ -40,6 +40,8 @@ type Sweep struct {
 	// IsAmbiguous says that the best trial depends on which printed number the objective is, and ObjectiveCandidates has these numbers, the likeliest first.
 	IsAmbiguous         bool                 `json:"in_doubt,omitempty"`
 	ObjectiveCandidates []ObjectiveCandidate `json:"may_be,omitempty"`
+	// HasMixedResults says that the winner is withheld, because the code, the data or a package changed while the sweep ran.
+	HasMixedResults bool `json:"mixed_results,omitempty"`
 }
 
 // ObjectiveCandidate is a printed number that may be the objective.
@@ -80,6 +82,7 @@ func FromSweep(s *sweeps.SweepStatus) Sweep {
 		j.ReadFrom = &ReadFrom{from.Metric, from.Trial, from.Line, from.Values, from.Others, from.Logger}
 	}
 	j.IsAmbiguous = len(s.MayBe) > 0
+	j.HasMixedResults = s.HasMixedResults()
 	j.BestLine = s.BestLine
 	for _, r := range s.MayBe {
 		one := ObjectiveCandidate{Value: results.Number(r.Value), Name: r.Name, Read: r.Read, Last: r.Last, Mean: r.Mean, Chance: results.Number(r.Chance), Recorded: r.Recorded, Curve: r.Curve}

@@ -549,7 +549,7 @@ func TestDataEditedInPlaceGetsAWarning(t *testing.T) {
 			t.Fatal(err)
 		}
 		harness.RunInProcess(t, "watch", "s", "--coordinator", addr).Want(t, 0)
-		best := harness.RunInProcess(t, "best", "s", "--coordinator", addr).Want(t, 0)
+		best := harness.RunInProcess(t, "best", "s", "--coordinator", addr).Want(t, map[bool]int{true: 2}[c.wantWarning])
 		if got := strings.Contains(best.Err, "mix versions of the data"); got != c.wantWarning {
 			t.Errorf("%+v: the warning is %v\n%s", c, got, best.Transcript())
 		}

@@ -35,6 +35,8 @@ func injectEveryKind(t *testing.T, home string) {
 				w.Trial = sweeps.WholeSweep
 			case sweeps.WarnHiddenInput: // any other trial with a model would refute it
 				w.Others = []int64{0, 2}
+			case sweeps.WarnMixedResults: // several commands would refuse; see TestDataThatChangesMeanwhileWithholdsTheWinner
+				continue
 			}
 			sw.Warnings.Add(w)
 		}
@@ -82,7 +84,7 @@ notify: [c]
 	swath("run", file, "--config", config, "--name", "other")
 	injectEveryKind(t, home)
 	notesOfRuns := []sweeps.WarningKind{sweeps.WarnFinalValue, sweeps.WarnSavedModel, sweeps.WarnCheckout, sweeps.WarnExtraData, sweeps.WarnGPUUnneeded}
-	var withdrawn []sweeps.WarningKind
+	withdrawn := []sweeps.WarningKind{sweeps.WarnMixedResults}
 	// ownAmbiguity says that the output shows an ambiguous objective with its candidates instead of the warning.
 	check := func(output, text string, level sweeps.Level, ownAmbiguity bool) {
 		t.Helper()
@@ -136,7 +138,7 @@ notify: [c]
 		check("Python", readInPython(t, python, home), sweeps.LevelResults, false)
 	}
 
-	withdrawn = []sweeps.WarningKind{sweeps.WarnHiddenInput, sweeps.WarnSavedModel} // by a trial that stores its model
+	withdrawn = append(withdrawn, sweeps.WarnHiddenInput, sweeps.WarnSavedModel) // by a trial that stores its model
 	o := swath("rerun", "s/0", "--config", config)
 	check("rerun", o.Err, sweeps.LevelWarning, true)
 	check("the notification", read("notification"), sweeps.LevelResults, false)
@@ -164,7 +166,7 @@ func readInPython(t *testing.T, python, home string) string {
 	if err := os.Symlink(harness.TestBinary(t), filepath.Join(bin, "swath")); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), python, "-B", "-c", "import swath, sys; print(swath.sweep('s', home=sys.argv[1]).best.params)", home)
+	cmd := exec.CommandContext(t.Context(), python, "-B", "-c", "import swath, sys; best = swath.sweep('s', home=sys.argv[1]).best; print(best and best.params)", home)
 	cmd.Env = append(os.Environ(), harness.AsProgram+"=1", "PYTHONPATH="+harness.InCheckout("python"), "PATH="+bin+":"+os.Getenv("PATH"))
 	out, err := cmd.CombinedOutput()
 	if err != nil {

@@ -97,6 +97,7 @@ export interface SweepDetails extends Sweep, StepUnits {
   source: string
   edition: number
   parameters: Parameter[]
+  mixed_results?: boolean // the winner is withheld, because the code, the data or a package changed during the sweep
   may_be?: { curve?: boolean }[] // the candidates for an ambiguous objective
   best_line?: { index: number; line: string } // where the best trial printed its result
   in_doubt: boolean // whether another printed number may be the objective, with another best trial

@@ -65,6 +65,14 @@ const isMetricTooAmbiguousForWinner = (sweep: SweepDetails): boolean => sweep.in
 export function Summary({ model, sweep, conclusion, winners, importanceOrder }: SummaryProps) {
   useRerenderOnChange(model, ['data', 'filter'])
   const configurations = rankedConfigurations(conclusion)
+  if (sweep.mixed_results) {
+    return (
+      <section>
+        <h2>Best configuration</h2>
+        <p>There is no winner until you rerun the outdated trials or accept the mix, as the warnings say.</p>
+      </section>
+    )
+  }
   if (isMetricTooAmbiguousForWinner(sweep)) {
     return (
       <section>
@@ -146,7 +154,7 @@ export function SummaryDetails({
 }: SummaryProps & { importances: Importances | null }) {
   useRerenderOnChange(model, ['data', 'filter'])
   useRerenderOnTheme()
-  if (!conclusion || isMetricTooAmbiguousForWinner(sweep)) return null
+  if (!conclusion || sweep.mixed_results || isMetricTooAmbiguousForWinner(sweep)) return null
   if (conclusion.parts) {
     const parts = conclusion.parts.map((part) => (
       <SummaryDetails
