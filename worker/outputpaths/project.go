@@ -47,6 +47,7 @@ func Open(dir, root string, task *sweeps.Task, trials ...sweeps.Params) Project 
 }
 
 // OpenForDestinations is like [Open], but does not search a compiled program for save calls. It has none, and the search would take seconds.
+// The guess of outputs needs that text, because it shows whether the program saves to SWATH_CHECKPOINT_DIR.
 func OpenForDestinations(dir, root string, task *sweeps.Task, trials ...sweeps.Params) Project {
 	return open(dir, root, task, trials, func(script *code.Program) string {
 		if slices.ContainsFunc(script.Sources(), func(s command.Source) bool { return command.IsBinary(s.Text) }) {
