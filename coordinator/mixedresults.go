@@ -31,7 +31,8 @@ func (c *Coordinator) withheldWinnerWarning(sw *sweeps.Sweep, states []sweeps.Co
 		return nil, nil
 	}
 	commands, err := c.store.AuditLog(func(a sweeps.AuditEntry) bool {
-		return a.Sweep == sw.ID && a.At.After(sw.MixAcceptedAt) && slices.Contains([]string{"rerun", "resume", "extend", "edit"}, a.Command)
+		takesNewVersion := a.By != swathItself.name && slices.Contains([]string{"rerun", "resume", "extend", "edit"}, a.Command)
+		return a.Sweep == sw.ID && a.At.After(sw.MixAcceptedAt) && takesNewVersion
 	}, 0)
 	if err != nil {
 		return nil, fmt.Errorf("read the audit log: %w", err)
@@ -55,15 +56,19 @@ func (c *Coordinator) withheldWinnerWarning(sw *sweeps.Sweep, states []sweeps.Co
 		return nil, nil
 	}
 	slices.Sort(causes)
+	return withholdWinner(sw, strings.Join(slices.Compact(causes), " and ")+" changed while the sweep ran"), nil
+}
+
+// withholdWinner returns the warning that withholds a sweep's winner for a reason.
+func withholdWinner(sw *sweeps.Sweep, reason string) sweeps.Warnings {
 	w := sweeps.Warning{
-		Kind: sweeps.WarnMixedResults, Trial: sweeps.WholeSweep,
-		Problem: "the winner is withheld, because " + strings.Join(slices.Compact(causes), " and ") + " changed while the sweep ran",
-		Fix:     "to rank the results as they are, accept the mix with `" + shell.Quote("swath", "resume", sw.Name) + "`",
+		Kind: sweeps.WarnMixedResults, Trial: sweeps.WholeSweep, Problem: "the winner is withheld, because " + reason,
+		Fix: "to rank the results as they are, accept the mix with `" + shell.Quote("swath", "resume", sw.Name) + "`",
 	}
 	if !sw.State.Terminal() {
 		w.Fix += " after the sweep has ended"
 	}
-	return sweeps.Warnings{w}, nil
+	return sweeps.Warnings{w}
 }
 
 // isNoCache reports whether a file of the data is not named like a cache. A trial that refreshes a stale one looks like an edit during that trial.

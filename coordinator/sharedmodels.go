@@ -85,38 +85,35 @@ func (c *Coordinator) sharedModelWarnings(sw *sweeps.Sweep) (list sweeps.Warning
 	if w.Obstacle == "" && len(w.Unranked) == 0 {
 		return list
 	}
-	shared := slices.DeleteFunc(slices.Clone(w.Shared), func(entry string) bool { return slices.Contains(sw.AddedOutputs, entry) })
-	problem := fmt.Sprintf("trials share %s, which swath cannot make private, because %s", plural.List(shared), w.Obstacle)
-	fix := "let the script save its model in `$SWATH_CHECKPOINT_DIR`, which is separate for each trial"
-	if w.Obstacle == "" {
-		problem, fix = "the sweep ended while trials shared "+plural.List(w.Shared), ""
+	problem := "the sweep was cancelled while trials shared " + plural.List(w.Shared)
+	var fixes []string
+	if w.Obstacle != "" {
+		shared := slices.DeleteFunc(slices.Clone(w.Shared), func(entry string) bool { return slices.Contains(sw.AddedOutputs, entry) })
+		problem = fmt.Sprintf("trials share %s, which swath cannot make private, because %s", plural.List(shared), w.Obstacle)
+		fixes = []string{"let the script save and load its model in `$SWATH_CHECKPOINT_DIR`, which is separate for each trial"}
 	}
 	unranked, _ := c.TrialsAt(sw.ID, indicesOf(w.Unranked)) // after an error, the warning only says less
 	var indices []int64
+	isAccepted := true
 	for _, t := range unranked {
 		if t.IsDiscarded() && slices.Contains(w.Unranked, t.LatestAttempt()) {
 			indices = append(indices, t.Index)
+			isAccepted = isAccepted && t.Ended.Before(sw.MixAcceptedAt)
 		}
 	}
+	kind := sweeps.WarnShared
 	switch {
-	case len(indices) > 0:
-		trials := shell.Quote(trialRangeNames(sw.Name, indices)...)
-		return append(list, sweeps.Warning{
-			Kind: sweeps.WarnSpoiled, Trial: sweeps.WholeSweep,
-			Problem: fmt.Sprintf("there is no winner, because %s %s read another trial's model; %s", trialNoun(indices), plural.List(indexRanges(indices)), problem),
-			Fix: strings.TrimPrefix(fmt.Sprintf("%s\nto train again, run `swath rerun %s`\n"+
-				"if sharing is intended, add `outputs: []` to the sweep file, and run it again", fix, trials), "\n"),
-		})
-	case w.Obstacle != "":
-		return append(list, sweeps.Warning{Kind: sweeps.WarnShared, Trial: sweeps.WholeSweep, Problem: problem, Fix: fix})
+	case indices != nil:
+		kind = sweeps.WarnSpoiled
+		problem = fmt.Sprintf("%s %s may have read another trial's model, and cannot be ranked; %s", trialNoun(indices), plural.List(indexRanges(indices)), problem)
+		fixes = append(fixes, "to train again, run `"+shell.Quote(rerunCommand(sw.Name, indices)...)+"`",
+			"if sharing is intended, add `outputs: []` to the sweep file, and run it again")
+	case w.Obstacle == "":
+		return list
 	}
-	return list
-}
-
-// trialRangeNames returns the arguments that select some trials of a sweep, whose indices are sorted.
-func trialRangeNames(sweep string, indices []int64) (names []string) {
-	for _, r := range indexRanges(indices) {
-		names = append(names, sweep+"/"+r)
+	list = append(list, sweeps.Warning{Kind: kind, Trial: sweeps.WholeSweep, Problem: problem, Fix: strings.Join(fixes, "\n")})
+	if isAccepted {
+		return list
 	}
-	return names
+	return append(list, withholdWinner(sw, "some trials are not ranked")...)
 }

@@ -10,7 +10,8 @@ import (
 // WithholdsWinner reports whether no output names a winner until the user has chosen the objective, or has resolved a mix of versions.
 func (s *SweepStatus) WithholdsWinner() bool { return s.MayBe.WithholdWinner() || s.HasMixedResults() }
 
-// HasMixedResults reports whether the winner is withheld because the code, the data or a package changed while the sweep ran.
+// HasMixedResults reports whether the winner is withheld because the code, the data or a package changed while the sweep ran, or
+// because its trials have read each other's model.
 func (s *SweepStatus) HasMixedResults() bool { return s.AllWarnings.Has(WarnMixedResults) }
 
 // AboutMix returns the warnings that name what has changed, followed by the one that withholds the winner. It is empty without the latter.
@@ -19,7 +20,7 @@ func (l Warnings) AboutMix() Warnings {
 		return nil
 	}
 	return l.Where(func(k WarningKind) bool {
-		return k == WarnCodeChanged || k == WarnDataChanged || k == WarnPackages || k == WarnMixedResults
+		return k == WarnCodeChanged || k == WarnDataChanged || k == WarnPackages || k == WarnSpoiled || k == WarnMixedResults
 	})
 }
 
@@ -37,13 +38,6 @@ func (l Warnings) MixedResultsError(sweep string) error {
 	}
 	return fmt.Errorf("%w: sweep %q has no winner, because %s\nhint: %s", ErrNotFound, sweep, strings.Join(problems, ", and "), strings.Join(hints, "\nhint: "))
 }
-
-// AcceptMix returns the request that keeps the mixed results of a sweep that has ended, and reruns none. A request to resume cannot say that,
-// because a run also sends one automatically, and the sweep may have ended meanwhile. Neither can an empty selection, which a filter may give.
-func AcceptMix() Rerun { return Rerun{Indices: []int64{WholeSweep}} }
-
-// AcceptsMix reports whether a request is that of [AcceptMix].
-func (r Rerun) AcceptsMix() bool { return slices.Equal(r.Indices, AcceptMix().Indices) }
 
 // Installation is an interpreter on a machine.
 type Installation struct{ Host, Python string }

@@ -28,6 +28,9 @@ type Rerun struct {
 	Unstarted bool
 	// Fresh discards the trials' checkpoints, including inherited ones, so that they start over.
 	Fresh bool
+	// AcceptsMix reruns nothing, and gives a sweep that has ended with mixed results its winner. A request to resume cannot say that, because
+	// a run also sends one automatically, and the sweep may have ended meanwhile.
+	AcceptsMix bool
 }
 
 // SweepStatus is a sweep as the coordinator has committed it.

@@ -137,7 +137,7 @@ func (at *attempt) withKeptCode(cmd exec.Command) (exec.Command, error) {
 
 func (at *attempt) describeIgnoredEdit() string {
 	return fmt.Sprintf("%s changed, but the trials keep running the earlier version; hint: to compare the edit, run the sweep file again with --name; "+
-		"hint: to use it for the remaining trials, run `swath resume %s`", plural.List(at.program.kept.edited), shell.Quote(at.task.Sweep))
+		"hint: to use it for the remaining trials of a running sweep, run `swath resume %s`", plural.List(at.program.kept.edited), shell.Quote(at.task.Sweep))
 }
 
 // concludeKeptCode checks, after the script has ended, that it got the pinned code. wasEdited says that the project's code has changed meanwhile,

@@ -244,7 +244,7 @@ func (e *sweepOutcome) nextStep(file *spec.Spec, slotsFlag string) string {
 		for _, w := range e.AllWarnings.AboutMix() {
 			fixes = append(fixes, w.Fix)
 		}
-		return strings.Join(fixes, "; ")
+		return strings.ReplaceAll(strings.Join(fixes, "; "), "\n", "; ")
 	case file.OutOfTime(e.Sweep):
 		return "to continue the sweep, " + file.DescribeTimeLimitRaise(e.Sweep)
 	case e.PausedForObjective && file.AwaitsObjective():

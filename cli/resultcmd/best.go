@@ -140,7 +140,7 @@ func bestConfigurations(st *sweeps.SweepStatus, file *spec.Spec, ranking analysi
 	case len(goals) == 0:
 		return nil, fmt.Errorf("%w: sweep %q has no objective\nhint: set `metric` in the sweep file", sweeps.ErrNotFound, st.Name)
 	case st.HasMixedResults(): // the caller has printed the warnings, which have the cause and the commands
-		return nil, fmt.Errorf("%w: sweep %q has no winner, because its results mix versions", sweeps.ErrNotFound, st.Name)
+		return nil, fmt.Errorf("%w: sweep %q has no winner, because its results are not comparable", sweeps.ErrNotFound, st.Name)
 	case st.MayBe.WithholdWinner():
 		return nil, fmt.Errorf("%w: sweep %q has no winner, because its objective is ambiguous\nhint: `swath status %s` lists the candidates",
 			sweeps.ErrNotFound, st.Name, shell.Quote(st.Name))

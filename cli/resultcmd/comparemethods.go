@@ -137,7 +137,7 @@ func (a *commands) tableFormat(name string) (results.Format, error) {
 func checkComparable(st *sweeps.SweepStatus, file *spec.Spec, summary *analysis.Conclusion) error {
 	switch {
 	case st.HasMixedResults(): // the caller has printed the warnings, which have the cause and the commands
-		return fmt.Errorf("%w: the results of sweep %q mix versions", sweeps.ErrNotFound, st.Name)
+		return fmt.Errorf("%w: the results of sweep %q are not comparable", sweeps.ErrNotFound, st.Name)
 	case st.MayBe.WithholdWinner():
 		return fmt.Errorf("%w: the objective of sweep %q is ambiguous", sweeps.ErrNotFound, st.Name)
 	case summary.Table != nil:

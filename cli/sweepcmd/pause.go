@@ -113,7 +113,7 @@ func (a *commands) acceptMixedResults(ctx context.Context, sweep string) (accept
 		return false, err
 	}
 	defer cl.Close()
-	if st, _, err = cl.Rerun(ctx, string(st.ID), sweeps.AcceptMix()); err != nil {
+	if st, _, err = cl.Rerun(ctx, string(st.ID), sweeps.Rerun{AcceptsMix: true}); err != nil {
 		return false, err
 	}
 	text := fmt.Sprintf("accepted the mixed results of %s, so `swath best %[1]s` names its winner; no trial runs", st.Name)

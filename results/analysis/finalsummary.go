@@ -78,7 +78,7 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 	var lines, notes []Line
 	switch {
 	case opt.HasMixedResults:
-		b.WriteString("\nbest trial: in doubt, because the results mix versions\n")
+		b.WriteString("\nbest trial: in doubt, because the results are not comparable\n")
 	case len(goals) > 0:
 		notes = conclusion.writeParetoFrontCaption(&b, summary, goals)
 	case !opt.ObjectiveCandidates.WithholdWinner() || summary.HasIdenticalResults:

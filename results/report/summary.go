@@ -72,7 +72,7 @@ func (s *Sweep) headline(winner string) string {
 	case scores != "" && s.Total == 1:
 		return scores
 	case s.HasMixedResults():
-		return fmt.Sprintf("There is no winner, because the results mix versions. The command swath status %s shows how to rerun the outdated trials or accept the mix.", s.Name)
+		return fmt.Sprintf("There is no winner, because the results are not comparable. The command swath status %s shows how to rerun the affected trials or accept the results.", s.Name)
 	case s.MayBe.WithholdWinner():
 		return strings.TrimSpace(fmt.Sprintf("The metric is ambiguous: several printed numbers could be %s. The command swath results %s lists the candidates. %s",
 			s.data.Metric, s.Name, s.conclusion.UnscoredTrialsNote()))

@@ -103,7 +103,7 @@ func trialsWithout(version int, readings []reading) (indices []int) {
 var (
 	mentionOfChange = regexp.MustCompile(`changed|edited`)
 
-	trialList  = regexp.MustCompile(`trials? ([\d, and-]+) (?:had started|read another version)`)
+	trialList  = regexp.MustCompile(`trials? ([\d, and-]+) (?:had started|read another version|ran, so)`)
 	trialRange = regexp.MustCompile(`(\d+)(?:-(\d+))?`)
 )
 

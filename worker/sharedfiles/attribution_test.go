@@ -63,22 +63,3 @@ func TestADirectoryThatIsNamedAfterTheSecond(t *testing.T) {
 		}
 	}
 }
-
-func TestAdviceAtTheFirstSave(t *testing.T) {
-	t.Parallel()
-	for file, want := range map[string]string{
-		"out/a/net.pt": `outputs: ["out"]`, "saved/model-3.h5": `outputs: ["saved/model-[0-9]*.h5"]`, "data/train.pt": "", "scores.json": "",
-	} {
-		p := newProject(t, "saved/pretrained.h5")
-		trial := p.begin(0)
-		p.write(file, "weights")
-		got := ""
-		if trial.TakeSavedModel() == file {
-			got = p.remedy(nil)
-		}
-		if !strings.HasSuffix(got, want) || (got == "") != (want == "") || trial.TakeSavedModel() != "" {
-			t.Errorf("%s: the advice is %q, want %q once", file, got, want)
-		}
-		trial.End()
-	}
-}

@@ -25,7 +25,7 @@ type project struct {
 func newProject(t *testing.T, existing ...string) *project {
 	p := &project{t: t, clock: time.Now()}
 	dir := filepath.Join(t.TempDir(), "repository", "code")
-	p.Watcher = New(Config{Dir: dir, Root: filepath.Dir(dir), RunningTrials: func() []sweeps.TrialKey { return p.others }})
+	p.Watcher = New(Config{Dir: dir, Root: filepath.Dir(dir), RunningTrials: func() []sweeps.TrialKey { return p.others }, MayLoadModel: func() bool { return false }})
 	for _, name := range append(existing, "train.py") {
 		p.write(name, "the user's")
 	}
