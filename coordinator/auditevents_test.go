@@ -11,7 +11,7 @@ import (
 
 // eventsWithoutUser come from workers, or from the coordinator itself. Wake only follows another event.
 var eventsWithoutUser = strings.Fields(`AttemptExited AttemptHung AttemptPreparing AttemptReturned AttemptStarted CheckpointSaved EndEarly GPUOffer Halt
-	Heartbeat Hello LateCheckpoint LinesSeen LookupResult ObjectiveAnswer OnTarget PruningDecision Round SharedMounted TargetReached Tick TrialProposed
+	Heartbeat Hello LateCheckpoint LinesSeen LookupResult ModelsReviewed ObjectiveAnswer OnTarget PruningDecision Round SharedMounted TargetReached Tick TrialProposed
 	Unschedulable Wake WorkerDisconnected WorkerLeaving`)
 
 // Without an entry, a change leaves no trace, and the loop does not check the sweep's owner.
