@@ -239,7 +239,7 @@ func (e *sweepOutcome) nextStep(file *spec.Spec, slotsFlag string) string {
 	switch {
 	case e.State == sweeps.SweepRunning:
 		return "" // the note on the interruption has the step
-	case e.State.Terminal() && e.HasMixedResults():
+	case e.HasMixedResults() && (e.State.Terminal() || e.AllWarnings.Has(sweeps.WarnSpoiled)):
 		var fixes []string
 		for _, w := range e.AllWarnings.AboutMix() {
 			fixes = append(fixes, w.Fix)

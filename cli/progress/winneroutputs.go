@@ -62,10 +62,15 @@ func (a *Follower) DescribeWinnerOutputs(ctx context.Context, cl *home.Client, s
 	return lines
 }
 
+// DescribeSharedModel says why a trial from before the sweep's added outputs has no stored model.
+func DescribeSharedModel(sw *sweeps.SweepStatus, trial string) string {
+	return fmt.Sprintf("not stored, because trials shared %s at that time; `swath rerun %s` trains it again", plural.List(sw.AddedOutputs), trial)
+}
+
 // describeUnstoredModel says what the trials have saved in the project, and how to get a model of the best trial, which name selects.
 func describeUnstoredModel(sw *sweeps.SweepStatus, name string) []string {
 	if len(sw.AddedOutputs) > 0 {
-		return []string{fmt.Sprintf("not stored, because trials shared %s at that time; `swath rerun %s` trains it again", plural.List(sw.AddedOutputs), name)}
+		return []string{DescribeSharedModel(sw, name)}
 	}
 	i := slices.IndexFunc(sw.AllWarnings, func(w sweeps.Warning) bool { return w.Kind == sweeps.WarnSavedModel })
 	if i < 0 {

@@ -142,7 +142,7 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	}
 	if found == nil {
 		artifacts, _ := cl.Artifacts(ctx, "", key) // only for the hint
-		return errNoCheckpoint(trial, st.Name, t, unsent, artifacts, len(uploaded) > 0)
+		return errNoCheckpoint(trial, st, t, unsent, artifacts, len(uploaded) > 0)
 	}
 	if err := a.extractCheckpoint(ctx, cl, *found, opt.out); err != nil {
 		return err
@@ -288,8 +288,8 @@ func missedBestStepWarning(file *spec.Spec, t *sweeps.Trial, k sweeps.Checkpoint
 }
 
 // errNoCheckpoint explains why a trial's checkpoint cannot be fetched. hasLast says that only the one for --best is missing.
-func errNoCheckpoint(name, sweep string, t *sweeps.Trial, unsent []sweeps.UnsentCheckpoint, artifacts []wire.ListedArtifact, hasLast bool) error {
-	trial := shell.Quote(fmt.Sprintf("%s/%d", sweep, t.Index))
+func errNoCheckpoint(name string, sw *sweeps.SweepStatus, t *sweeps.Trial, unsent []sweeps.UnsentCheckpoint, artifacts []wire.ListedArtifact, hasLast bool) error {
+	trial := shell.Quote(fmt.Sprintf("%s/%d", sw.Name, t.Index))
 	wasDeleted := t.ResumePoint() >= 0
 	kind := kindNoCheckpoint
 	hint := "`swath checkpoints SWEEP` lists the kept checkpoints. A script must save its model in ${checkpoints}, or at a path under outputs; `swath artifacts get` fetches ${artifacts}"
@@ -306,6 +306,8 @@ func errNoCheckpoint(name, sweep string, t *sweeps.Trial, unsent []sweeps.Unsent
 		hint = fmt.Sprintf("a rerun has moved the earlier model to replaced/ among the artifacts; `swath artifacts get %s --out DIR` fetches it", trial)
 	case t.IsReused():
 		hint = fmt.Sprintf("the result is reused from sweep %s, which has no model of it; `swath rerun %s` trains the trial again", t.ReusedFrom.SweepName, trial)
+	case len(sw.AddedOutputs) > 0 && t.State == sweeps.TrialFinished:
+		hint = "the model is " + progress.DescribeSharedModel(sw, trial)
 	}
 	return &app.KindError{Kind: kind, Err: fmt.Errorf("%w: no such checkpoint of trial %s is kept\nhint: %s", sweeps.ErrNotFound, name, hint)}
 }

@@ -57,7 +57,8 @@ func (p *Program) isShellFile() bool { return slices.ContainsFunc(p.runner, isSh
 // ReadListedWrapper returns the program for a wrapper that a command lists without the key program. It gets its parameters as W&B passes
 // them, so only warnings depend on its source.
 func ReadListedWrapper(files []Source) *Program {
-	return &Program{isNative: !strings.Contains(string(files[0].Text), "python"), closedWrapper: ReadProgram(files).closedWrapper}
+	whole := ReadProgram(files)
+	return &Program{isNative: !strings.Contains(string(files[0].Text), "python"), closedWrapper: whole.closedWrapper, loadedConfigs: whole.loadedConfigs}
 }
 
 // readWrapper finds what a shell script does with its arguments. files[1:] are the files that it runs, with their modules.

@@ -28,6 +28,8 @@ func TestWhichConfigFilesCount(t *testing.T) {
 		{"a copy", option("config", "a.yaml"), "--config ${settings:b.yaml}", "", "b.yaml"},
 		{"a fixed name", option("lr", "1") + "yaml.safe_load(open('a.yaml'))", "", "", "a.yaml"},
 		{"a file that the script writes", option("lr", "1") + "yaml.dump(1, open('a.yaml', 'w'))", "", "", ""},
+		{"a name beside the script", "open(os.path.join(os.path.dirname(__file__), 'a.yaml')); load(Path(__file__).parent / 'b.yaml')", "", "", "a.yaml b.yaml"},
+		{"an output beside the script", "open(os.path.join(os.path.dirname(__file__), 'a.yaml'), 'w')", "", "", ""},
 		{"Hydra", hydra, "", "model", "conf/config.yaml conf/model/small.yaml conf/model/large.yaml"},
 	} {
 		f := testProject{t, t.TempDir()}
