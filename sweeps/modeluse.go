@@ -13,5 +13,8 @@ type ModelUse struct {
 	OnNetworkDisk   bool   `json:"on_network_disk,omitempty"`  // other machines may have the same directory
 }
 
+// ObstacleAbsolutePath is the obstacle of an attempt that has used the project's model although it had its own path.
+const ObstacleAbsolutePath = "the script builds an absolute path"
+
 // hasReads reports whether a model was read while the attempt ran.
 func (u ModelUse) hasReads() bool { return len(u.Loaded)+len(u.ReadBack) > 0 }

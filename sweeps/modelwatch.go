@@ -1,6 +1,7 @@
 package sweeps
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -89,14 +90,10 @@ func ReviewModels(sw *Sweep, trials []*Trial) ModelReview {
 	r := modelReviewer{w, slices.DeleteFunc(slices.Clone(trials), func(t *Trial) bool { return t.Run == nil || t.IsReused() })}
 	review := ModelReview{AddedOutputs: w.Shared, Obstacle: w.Obstacle, Unranked: slices.Clip(w.Unranked)}
 	review.Resumes = slices.ContainsFunc(w.Reports, func(report ModelReport) bool { return report.UsesCheckpoints })
-	if review.Obstacle == "" {
-		review.Obstacle = r.findObstacle()
-	}
-	if review.Obstacle != "" {
-		review.AddedOutputs = nil
-		if slices.ContainsFunc(r.trials, func(t *Trial) bool { return w.wasPrivateAt(t.Assigned) && t.Outcome.OK() && len(t.Checkpoints) > 0 }) {
-			review.AddedOutputs = sw.AddedOutputs // these entries have worked
-		}
+	if obstacle, affectsAdded := r.findObstacle(); affectsAdded {
+		review.AddedOutputs, review.Obstacle = nil, obstacle
+	} else if review.Obstacle = cmp.Or(review.Obstacle, obstacle); review.Obstacle != "" {
+		review.AddedOutputs = sw.AddedOutputs
 	}
 
 	var firstSpoiled time.Time
@@ -182,13 +179,14 @@ func (r modelReviewer) foreignModelsOf(t *Trial, private Outputs) (models []stri
 	return slices.DeleteFunc(models, func(model string) bool { return !r.Shared.Covers(model) })
 }
 
-// findObstacle returns the evidence that outputs cannot make the shared models private; empty for none.
-func (r modelReviewer) findObstacle() string {
+// findObstacle returns the evidence that outputs cannot make the shared models private; empty for none. affectsAdded says that it is about
+// the entries that trials have already had, and not about further ones.
+func (r modelReviewer) findObstacle() (obstacle string, affectsAdded bool) {
 	for _, report := range r.Reports {
-		// In a view, the worker concludes that from a use of the project's file, which a trial from before may explain.
-		a := r.attemptOf(report)
-		if report.Obstacle != "" && !(r.wasPrivateAt(a.Started) && r.ranBesideWriter(report.Ref.Index, a, report.OnNetworkDisk)) {
-			return report.Obstacle
+		if report.Obstacle != ObstacleAbsolutePath {
+			obstacle = cmp.Or(obstacle, report.Obstacle)
+		} else if !r.ranBesideWriter(report.Ref.Index, r.attemptOf(report), report.OnNetworkDisk) { // who may have used the project's file
+			return report.Obstacle, true
 		}
 	}
 	var inView []PastAttempt
@@ -201,7 +199,7 @@ func (r modelReviewer) findObstacle() string {
 	}
 	hasFinished := func(a PastAttempt) bool { return !a.Ended.IsZero() && a.Outcome.Class.FinishesTrial() }
 	if len(inView) >= 2 && hasCrashed(inView[0]) && hasCrashed(inView[1]) && !slices.ContainsFunc(inView, hasFinished) {
-		return fmt.Sprintf("the first trials with their own copy failed (%s)", inView[0].Outcome.Describe())
+		return fmt.Sprintf("the first trials with their own copy failed (%s)", inView[0].Outcome.Describe()), true
 	}
-	return ""
+	return obstacle, false
 }

@@ -40,10 +40,11 @@ func (at *attempt) modelUse(out sweeps.Outcome) *sweeps.ModelUse {
 	added := at.task.AddedOutputs
 	if len(added) > 0 {
 		hasReadAdded := slices.ContainsFunc(slices.Concat(use.Loaded, use.ReadBack), added.Covers)
-		if at.view.HasOutput(added) { // so another trial has read the project's file
+		// Another process may have read the project's file, unless the script has run from start to end without its own.
+		if at.view.HasOutput(added) || !out.Class.FinishesTrial() || at.start.From != nil {
 			use.Loaded, use.ReadBack = slices.DeleteFunc(use.Loaded, added.Covers), slices.DeleteFunc(use.ReadBack, added.Covers)
 		} else if hasReadAdded || (out.OK() && at.view.HasLeakedOutputs()) {
-			use.Obstacle = "the script builds an absolute path"
+			use.Obstacle = sweeps.ObstacleAbsolutePath
 		}
 	}
 	use.Shared = slices.DeleteFunc(use.Shared, func(entry string) bool { return slices.Contains(added, entry) })

@@ -49,6 +49,23 @@ func (s *session) checkWarnings() {
 			s.t.Errorf("%s\nthe trials read the code %v and the data %v\nthe warnings are %+v", problem, code, data, status.Warnings)
 		}
 	}
+	s.checkWinner(code, data)
+}
+
+// checkWinner checks that a local Python script keeps its code, and that only a mix of versions withholds the winner.
+func (s *session) checkWinner(code, data []reading) {
+	startsDiffer := func(readings []reading) bool {
+		return slices.ContainsFunc(readings, func(r reading) bool { return r.before != readings[0].before })
+	}
+	if s.isPython && s.hasOneCommand() && startsDiffer(code) {
+		s.t.Errorf("an edit has reached later trials, which read the code %v", code)
+	}
+	best := s.start("best", "--home", s.home).Wait()
+	isMixed := startsDiffer(data) || (s.mode == local && startsDiffer(code))
+	isUniform := len(trialsWithout(code[0].before, code))+len(trialsWithout(data[0].before, data)) == 0
+	if (isUniform && best.Code != 0) || (isMixed && s.hasOneCommand() && best.Code == 0) {
+		s.t.Errorf("the trials read the code %v and the data %v, but:\n%s", code, data, best.Transcript())
+	}
 }
 
 // readings returns what the trials read, by their index.

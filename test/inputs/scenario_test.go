@@ -8,7 +8,7 @@ const (
 	trials         = 6
 	firstRunTrials = 2 // if the sweep file is run twice
 
-	codeFile = "lib.sh"
+	codeFile = "lib.py" // Python imports it, and a shell sources it
 	dataFile = "data/labels.csv"
 )
 
@@ -50,6 +50,7 @@ type event struct {
 type scenario struct {
 	mode        mode
 	cache       cache
+	isPython    bool          // a local run can then keep the submitted code
 	betweenRuns event         // zero if the sweep file is run once
 	during      map[int]event // by the turn of the running trial, which counts from 0 in the order of their starts
 }
@@ -65,6 +66,7 @@ func drawScenario(seed uint64) scenario {
 		cache:  []cache{noCache, createdOnce, alikeCache, varyingCache}[seed%4],
 		during: map[int]event{},
 	}
+	s.isPython = s.mode == local && seed%5 < 3
 	firstTurn := 0
 	if rng.IntN(4) == 0 {
 		s.betweenRuns = s.drawEvent(rng)
@@ -89,6 +91,16 @@ func (s scenario) drawEvent(rng *rand.Rand) event {
 		e.file = codeFile
 	}
 	return e
+}
+
+// hasOneCommand reports whether the user starts the sweep only once, and so never asks for an edit.
+func (s scenario) hasOneCommand() bool {
+	for _, e := range s.during {
+		if e.restart && s.mode == local {
+			return false
+		}
+	}
+	return s.betweenRuns == event{}
 }
 
 // mayLookShared reports whether the user writes a file during several trials. Trials this short then seem to write it themselves.

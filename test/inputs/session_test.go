@@ -22,7 +22,7 @@ import (
 // script reads its code and data before and after its gate, so it notices every edit that can reach it.
 const script = `set -e
 x=${1#--x=}
-. ./lib.sh
+. ./lib.py
 before="$version $(cat data/labels.csv)"
 case $CACHE in
 once) [ -e data/features.bin ] || echo features > data/features.bin ;;
@@ -33,10 +33,32 @@ turn=0
 while [ -e "$GATES/started$turn" ]; do turn=$((turn + 1)); done
 : > "$GATES/started$turn"
 while [ -e "$GATES/closed$turn" ]; do sleep 0.02; done
-. ./lib.sh
+. ./lib.py
 echo "$before $version $(cat data/labels.csv)" > "$GATES/read$x"
 echo "loss=$x.5"
 `
+
+// pythonScript does the same in Python, through a wrapper.
+const (
+	pythonWrapper = `exec python3 train.py "$@"`
+	pythonScript  = `import importlib, os, sys, time
+from pathlib import Path
+import lib
+x, gates, cache = sys.argv[1].removeprefix("--x="), Path(os.environ["GATES"]), os.environ["CACHE"]
+before = [lib.version, Path("data/labels.csv").read_text()]
+if cache == "once" and not Path("data/features.bin").exists():
+    Path("data/features.bin").write_text("features")
+if cache in ("alike", "varying"):
+    Path("data/vocab.txt").write_text("words\n" if cache == "alike" else f"words of {x}\n")
+turn = len(list(gates.glob("started*")))
+(gates / f"started{turn}").touch()
+while (gates / f"closed{turn}").exists():
+    time.sleep(0.02)
+importlib.reload(lib)
+(gates / f"read{x}").write_text(" ".join(str(v).strip() for v in [*before, lib.version, Path("data/labels.csv").read_text()]))
+print(f"loss={x}.5")
+`
+)
 
 const sweepFile = `name: s
 method: grid
@@ -68,9 +90,13 @@ func newSession(t *testing.T, scenario scenario) *session {
 	}
 	s.check(os.Mkdir(filepath.Join(s.project, "data"), 0o755))
 	yesterday := time.Now().Add(-24 * time.Hour)
-	for name, text := range map[string]string{
+	files := map[string]string{
 		"sweep.yaml": sweep, "train.sh": script, "data/vocab.txt": "words\n", codeFile: contentOf(codeFile, 0), dataFile: contentOf(dataFile, 0),
-	} {
+	}
+	if s.isPython {
+		files["train.sh"], files["train.py"] = pythonWrapper, pythonScript
+	}
+	for name, text := range files {
 		path := filepath.Join(s.project, name)
 		s.check(errors.Join(os.WriteFile(path, []byte(text), 0o644), os.Chtimes(path, yesterday, yesterday)))
 	}
@@ -98,7 +124,7 @@ func newHome(t *testing.T) string {
 
 func contentOf(file string, version int) string {
 	if file == codeFile {
-		return fmt.Sprintf("version=%d\n", version)
+		return fmt.Sprintf("version=%d%*s\n", version, version, "") // Python's bytecode knows only the size and the second
 	}
 	return fmt.Sprintln(version)
 }

@@ -15,6 +15,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -97,6 +98,16 @@ $lines
 END
 `
 
+// sharingTrainer is sequenceTrainer with a model in the project. Its loss is too low if it finds one there without resuming. One trial crashes after
+// it has saved the model, so that a second chance could load it.
+var sharingTrainer = strings.NewReplacer(
+	"lines=$(awk ", `bonus=0; [ "$done" != 0 ] || [ ! -f last.pt ] || { read -r _ <last.pt; bonus=1; }`+"\nlines=$(awk -v bonus=$bonus ",
+	"+ 1 / i,", "+ 1 / i - bonus,",
+	`  echo "{`, `  echo "$lr $SWATH_INDEX $i" >last.pt
+  [ "$SWATH_INDEX$SWATH_ATTEMPT" != 21 ] || { echo "RuntimeError: CUDA error: unspecified launch failure" >&2; exit 1; }
+  echo "{`,
+).Replace(sequenceTrainer)
+
 func sequenceLoss(lr, epochs float64) float64 { return (lr-0.3)*(lr-0.3) + 1/epochs }
 
 // sweepKind is a sweep file without its learning rates and run cap, which edits change.
@@ -164,6 +175,7 @@ type sequence struct {
 	limit   string    // the sweep's time limit; empty for none
 	// hasOpenMetric says that the file leaves its metric open, and that no client follows the sweep when its objective is chosen.
 	hasOpenMetric bool
+	sharesModel   bool // the script is sharingTrainer
 
 	coordinator, worker *harness.Process // worker is nil while it is stopped
 	address, dashboard  string
@@ -178,6 +190,7 @@ func newSequence(t *testing.T, seed uint64) *sequence {
 		kind: sweepKinds[seed%uint64(len(sweepKinds))], rates: []float64{0.1, 0.3, 0.5, 0.9}, maxRate: 0.9,
 	}
 	s.hasOpenMetric = seed%5 < 2 && s.kind.allowsOpenMetric()
+	s.sharesModel = seed%7 < 3 && runtime.GOOS == "linux" // elsewhere, the script's source shows no load call
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Logf("%s\n%s\n\nreplay it with -run TestRandomSequences -sequence.count 1 -sequence.first %d", s.kind.keys, strings.Join(s.history, "\n"), seed)
@@ -191,6 +204,9 @@ func newSequence(t *testing.T, seed uint64) *sequence {
 
 func (s *sequence) play() {
 	s.writeFile("train.sh", sequenceTrainer)
+	if s.sharesModel {
+		s.writeFile("train.sh", sharingTrainer)
+	}
 	s.writeFile("runs.csv", "lr,loss\n0.1,2\n0.2,1\n")
 	s.writeSweep()
 	s.startCoordinator()
@@ -230,6 +246,10 @@ func (s *sequence) step(steps []string) {
 		backup := fmt.Sprintf("DIR/backup%d.tar", len(s.history))
 		if s.command("backup "+backup).Code == 0 && s.command("rm s --yes").Code == 0 {
 			s.command("restore "+backup+" --sweep s").Want(s.t, 0)
+		}
+	case "discard":
+		if !s.sharesModel || !strings.HasSuffix(rest, "--undo") { // that would rank a result which a cancellation kept from being repeated
+			s.command(step)
 		}
 	case "(wait)": // lets trials make progress; nothing is asserted about how much
 		time.Sleep(time.Duration(100+s.rng.IntN(600)) * time.Millisecond)
@@ -389,6 +409,9 @@ func (s *sequence) checkResults(status sweepStatus) {
 	}
 	if status.State == "finished" && status.Finished > 0 && status.Objective != "loss" {
 		s.t.Errorf("the sweep has finished with the objective %q, want loss", status.Objective)
+	}
+	if strings.Contains(table.Err, "cannot make private") {
+		s.t.Errorf("the model can be private, but the results say: %s", table.Err)
 	}
 	rows, err := csv.NewReader(strings.NewReader(table.Want(s.t, 0).Out)).ReadAll()
 	if err != nil {
