@@ -141,7 +141,7 @@ func TestAScriptThatRefusesAnExistingDirectoryGetsAHint(t *testing.T) {
 func TestOneHintForSharedFiles(t *testing.T) {
 	t.Parallel()
 	p := newFirstSweepProject(t, "os.path.exists('out/old.pt') and os.remove('out/old.pt')\nopen(args.output_dir + '/model.pt', 'w').write(args.lr)", "out/old.pt", "out/model.pt")
-	const file = "command: python3 t.py --output_dir out\nmethod: grid\nmetric: {name: val_loss}\nparameters: {lr: {values: [0.1, 0.2, 0.3]}}\n"
+	const file = "command: python3 t.py --output_dir out\nmethod: grid\nmetric: {name: val_loss}\nparameters: {lr: {values: [0.1, 0.2, 0.3]}}\noutputs: []\n"
 	if err := os.WriteFile(filepath.Join(p.dir, "t.yaml"), []byte(file), 0o644); err != nil {
 		t.Fatal(err)
 	}

@@ -241,6 +241,14 @@ var hintScenarios = map[string]string{
 		swath resume s
 		! swath extend s/0 x=3
 		! swath watch s --timeout 1ms; rm wait`,
+	"edited script": `
+		touch wait; swath run sweep.yaml --slots 1 & until [ -e started ]; do sleep 0.05; done; cp train.sh new; echo '# edited' >> new; mv new train.sh; sleep 0.2; rm wait; wait
+		! swath status s`,
+	"cancelled sweep with a mix": `
+		echo 'data: [table]' >> sweep.yaml; echo 1 > table; sed -i.old 's/1, 2/1, 2, 3, 4/' sweep.yaml
+		echo '[ $x != 2 ] || { sleep 0.5; echo 22 > table; }; [ $x != 4 -o -e "$WORK/last" ] || { touch "$WORK/last"; sleep 60; }' >> train.sh
+		swath run sweep.yaml --slots 1 & until [ -e last ]; do sleep 0.05; done; swath cancel s --yes; wait
+		! swath resume s`,
 	"excluded worker": `
 		echo 'if [ "$BAD" ]; then mktemp "$WORK/failed/XXXX"; echo ImportError >&2; exit 1; fi' > train.sh; mkdir failed; touch hold
 		echo 'while [ $(ls "$WORK/failed" | wc -l) -lt 3 ] || [ $SWATH_INDEX = 11 -a -e "$WORK/hold" ]; do sleep 0.05; done; echo loss=1' >> train.sh
@@ -300,6 +308,7 @@ var notProvoked = map[string]string{
 	"`swath login %":                      "needs SSH; test/journeys follows it",
 	"read all trials by the same rules":   "needs a home of an older release; test/smoke follows it",
 	"lists the other refused workers":     "needs workers of another release",
+	"that rerun the outdated trials or":   "only a notification has it",
 	"checks the whole log":                "needs a log of several MB; package curves follows it",
 	"`swath down`":                        "needs SSH",
 	"use the join command that":           "needs SSH",

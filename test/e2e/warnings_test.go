@@ -31,8 +31,6 @@ func injectEveryKind(t *testing.T, home string) {
 		for _, kind := range sweeps.WarningKinds() {
 			w := sweeps.Warning{Kind: kind, Trial: 1, Problem: marker(kind), Fix: "fix it"}
 			switch kind {
-			case sweeps.WarnSavedModel: // a trial's note is only for sweeps without models
-				w.Trial = sweeps.WholeSweep
 			case sweeps.WarnHiddenInput: // any other trial with a model would refute it
 				w.Others = []int64{0, 2}
 			case sweeps.WarnMixedResults: // several commands would refuse; see TestDataThatChangesMeanwhileWithholdsTheWinner
@@ -83,8 +81,10 @@ notify: [c]
 	swath("run", file, "--config", config)
 	swath("run", file, "--config", config, "--name", "other")
 	injectEveryKind(t, home)
-	notesOfRuns := []sweeps.WarningKind{sweeps.WarnFinalValue, sweeps.WarnSavedModel, sweeps.WarnCheckout, sweeps.WarnExtraData, sweeps.WarnGPUUnneeded}
-	withdrawn := []sweeps.WarningKind{sweeps.WarnMixedResults}
+	notesOfRuns := []sweeps.WarningKind{
+		sweeps.WarnFinalValue, sweeps.WarnCheckout, sweeps.WarnExtraData, sweeps.WarnGPUUnneeded, sweeps.WarnAddedOutputs, sweeps.WarnEditApplied, sweeps.WarnEditIgnored,
+	}
+	withdrawn := []sweeps.WarningKind{sweeps.WarnMixedResults, sweeps.WarnSavedModel} // the latter is only for sweeps without models
 	// ownAmbiguity says that the output shows an ambiguous objective with its candidates instead of the warning.
 	check := func(output, text string, level sweeps.Level, ownAmbiguity bool) {
 		t.Helper()
@@ -138,7 +138,7 @@ notify: [c]
 		check("Python", readInPython(t, python, home), sweeps.LevelResults, false)
 	}
 
-	withdrawn = append(withdrawn, sweeps.WarnHiddenInput, sweeps.WarnSavedModel) // by a trial that stores its model
+	withdrawn = append(withdrawn, sweeps.WarnHiddenInput) // by a trial that stores its model
 	o := swath("rerun", "s/0", "--config", config)
 	check("rerun", o.Err, sweeps.LevelWarning, true)
 	check("the notification", read("notification"), sweeps.LevelResults, false)

@@ -70,6 +70,46 @@ func TestTheCodeChangesEveryDay(t *testing.T) {
 	}
 }
 
+const resumesFromLast = `import argparse, json, os, time
+from net import score
+p = argparse.ArgumentParser()
+p.add_argument("--width", type=int)
+a = p.parse_args()
+epochs = json.load(open("last.pt"))["epochs"] if os.path.exists("last.pt") else 0
+for epochs in range(epochs + 1, epochs + 4):
+    time.sleep(0.5)
+    json.dump({"epochs": epochs, "width": a.width}, open("last.pt", "w"))
+while a.width > 3 and os.path.exists(os.path.expanduser("~/hold")):
+    open(os.path.expanduser("~/holding"), "w").close()
+    time.sleep(0.1)
+print(f"val_acc={score(a.width) + 100 * epochs}")
+`
+
+// The script resumes from last.pt, the sweep file has no outputs, and the user works on the model while the sweep runs.
+func TestAnUnpreparedScriptThatKeepsChanging(t *testing.T) {
+	t.Parallel()
+	laptop := newLab(t).laptop
+	for name, text := range map[string]string{
+		"project/train.py": resumesFromLast, "project/net.py": "def score(w): return 10 - abs(w - 2)\n", "grow.py": largeProject, "hold": "",
+		"project/sweep.yaml": "name: s\nprogram: train.py\nmethod: grid\nmetric: {name: val_acc, goal: maximize}\nparameters: {width: {min: 1, max: 7}}\n",
+	} {
+		laptop.write(name, text)
+	}
+	laptop.ok("python3 ~/grow.py && git init -q && git add .")
+	run := laptop.start("swath run sweep.yaml --slots 1")
+	laptop.await("test -e ~/holding && swath results s --where 'width == 3' --format csv | grep -q finished")
+	laptop.ok("echo 'def score(w): return 50' > net.py && rm ~/hold")
+	run.Wait().Want(t, 0).WantStderr(t, "swath has added that to `outputs`", "net.py changed, but the trials keep running the earlier version")
+
+	if o := laptop.ok("swath results s --columns val_acc --sort width --format csv").WantStdout(t, "309\n310\n309\n308\n307\n306\n305\n"); strings.Contains(o.Err, "warning") {
+		t.Errorf("the results have a warning: %s", o.Err)
+	}
+	laptop.ok("swath checkpoints get s/best --out ~/best")
+	if got, want := laptop.read("best/last.pt"), `{"epochs": 3, "width": 2}`; got != want {
+		t.Errorf("the winner's model is %s, want %s", got, want)
+	}
+}
+
 const scaledLoss = `import argparse, os, time
 p = argparse.ArgumentParser()
 p.add_argument("--batch", type=int)

@@ -38,7 +38,7 @@ func TestAConfigAtAFixedPath(t *testing.T) {
 	must(t, err)
 	const config = "lr: 0.5\nwidth: 8\n"
 	for name, text := range map[string]string{
-		"project/train.py": string(script), "project/config/train.yaml": config, "project/faces/download.sh": "# by hand\n", "clutter.py": yearOfUse, "hold": "",
+		"project/train.py": string(script), "project/config/train.yaml": config, "project/faces/download.sh": "# by hand\n", "clutter.py": yearOfUse,
 	} {
 		laptop.write(name, text)
 	}
@@ -47,10 +47,7 @@ func TestAConfigAtAFixedPath(t *testing.T) {
 	laptop.run("swath run sweep.yaml --run-cap 2").Want(t, 2).WantStderr(t, `settings: ["config/train.yaml"]`)
 
 	const counted = "strace -f --seccomp-bpf -c -e trace=%%stat -o ~/calls swath run sweep.yaml --run-cap 2 --slots 1 --name "
-	first := laptop.start(counted + "plain --no-check")
-	awaitMessage(t, first, `outputs: ["checkpoints"]`) // while the first trial runs
-	laptop.ok("rm ~/hold")
-	first.Wait().WantStderr(t, "each trial overwrites checkpoints/model.pt", "next:       if the script reads lr, width from config/train.yaml")
+	laptop.ok(counted+"plain --no-check").WantStderr(t, "checkpoints/model.pt", "next:       if the script reads lr, width from config/train.yaml")
 	laptop.checkStatCalls(40_000) // with the backup of about 2,000 files
 
 	left := laptop.read("project/checkpoints/model.pt")
