@@ -7,7 +7,7 @@ step_pylint() {
 	bin=$(linters_python)
 	"$bin" -m ruff check "${linted[@]}"
 	"$bin" -m ruff format --check "${linted[@]}"
-	"$bin" -m mypy python/swath python/build_swath.py worker/code/snapshot.py worker/code/overlay.py test/macos
+	"$bin" -m mypy python/swath python/build_swath.py worker/code/snapshot.py worker/code/sitecustomize.py test/macos
 	"$bin" -m mypy --ignore-missing-imports bench/search bench/checkpoints.py
 	# PyTorch is too large to install for this step, so its classes are unknown.
 	"$bin" -m mypy --ignore-missing-imports --allow-subclassing-any "${pytorch_sources[@]}"

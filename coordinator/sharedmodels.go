@@ -80,7 +80,7 @@ func (c *Coordinator) sharedModelWarnings(sw *sweeps.Sweep) (list sweeps.Warning
 	w := sw.ModelWatch
 	if len(sw.AddedOutputs) > 0 {
 		list.Add(sweeps.NewWarning(sweeps.WarnAddedOutputs, fmt.Sprintf("trials overwrote each other's %s, so swath has added that to `outputs`: "+
-			"each trial now has its own, and any trial that read another one's trains again", plural.List(sw.AddedOutputs))))
+			"each trial now starts without it and saves its own, and any trial that read another one's trains again", plural.List(sw.AddedOutputs))))
 	}
 	if w.Obstacle == "" && len(w.Unranked) == 0 {
 		return list
@@ -91,6 +91,9 @@ func (c *Coordinator) sharedModelWarnings(sw *sweeps.Sweep) (list sweeps.Warning
 		shared := slices.DeleteFunc(slices.Clone(w.Shared), func(entry string) bool { return slices.Contains(sw.AddedOutputs, entry) })
 		problem = fmt.Sprintf("trials share %s, which swath cannot make private, because %s", plural.List(shared), w.Obstacle)
 		fixes = []string{"let the script save and load its model in `$SWATH_CHECKPOINT_DIR`, which is separate for each trial"}
+	}
+	if strings.HasPrefix(w.Obstacle, sweeps.ObstacleCrash) {
+		fixes = append(fixes, "if the script needs other files with its model, list them all under `outputs`; if it starts from a model of yours, save under another name")
 	}
 	unranked, _ := c.TrialsAt(sw.ID, indicesOf(w.Unranked)) // after an error, the warning only says less
 	var indices []int64

@@ -4,7 +4,7 @@ package sweeps
 // The system does not say which process has read a file, so a read counts for every attempt that was running there.
 type ModelUse struct {
 	Shared Outputs `json:"shared,omitempty"` // the entries for the models that trials share
-	// Loaded were read as the attempt found them. ReadBack were read after a write during the attempt.
+	// Loaded were read as the attempt found them, or as they were saved beside another trial of the worker. ReadBack are the other reads.
 	Loaded   []string `json:"loaded,omitempty"`
 	ReadBack []string `json:"read_back,omitempty"`
 	// Obstacle says why outputs cannot make the shared models private; empty if it can.
@@ -13,8 +13,11 @@ type ModelUse struct {
 	OnNetworkDisk   bool   `json:"on_network_disk,omitempty"`  // other machines may have the same directory
 }
 
-// ObstacleAbsolutePath is the obstacle of an attempt that has used the project's model although it had its own path.
-const ObstacleAbsolutePath = "the script builds an absolute path"
+// The obstacles that only attempts with the added outputs can show.
+const (
+	ObstacleAbsolutePath = "the script builds an absolute path"
+	ObstacleCrash        = "the first trials with their own copy failed" // followed by the error
+)
 
 // hasReads reports whether a model was read while the attempt ran.
 func (u ModelUse) hasReads() bool { return len(u.Loaded)+len(u.ReadBack) > 0 }

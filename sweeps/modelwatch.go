@@ -102,8 +102,9 @@ func ReviewModels(sw *Sweep, trials []*Trial) ModelReview {
 			continue
 		}
 		models := r.foreignModelsOf(t, review.AddedOutputs)
-		canRepeat := sw.State != SweepCancelling && !slices.ContainsFunc(models, func(model string) bool { return !review.AddedOutputs.Covers(model) })
 		failedInView := t.State == TrialFailed && w.wasPrivateAt(t.Assigned) && len(review.AddedOutputs) == 0
+		staysShared := slices.ContainsFunc(models, func(model string) bool { return !review.AddedOutputs.Covers(model) })
+		canRepeat := sw.State != SweepCancelling && (failedInView || !staysShared)
 		switch {
 		case canRepeat && (failedInView || (len(models) > 0 && t.State != TrialCancelled)):
 			review.Repeated = append(review.Repeated, t.Index)
@@ -190,16 +191,23 @@ func (r modelReviewer) findObstacle() (obstacle string, affectsAdded bool) {
 		}
 	}
 	var inView []PastAttempt
+	earlierErrors := map[string]bool{}
 	for _, t := range r.trials {
-		inView = append(inView, slices.DeleteFunc(t.AllAttempts(), func(a PastAttempt) bool { return !r.wasPrivateAt(a.Started) })...)
+		for _, a := range t.AllAttempts() {
+			if r.wasPrivateAt(a.Started) {
+				inView = append(inView, a)
+			} else if a.Outcome.Message != "" && a.Started.Before(r.Since) {
+				earlierErrors[a.Outcome.Message] = true
+			}
+		}
 	}
 	slices.SortFunc(inView, func(a, b PastAttempt) int { return a.Started.Compare(b.Started) })
 	hasCrashed := func(a PastAttempt) bool {
-		return !a.Ended.IsZero() && a.Outcome.Class == ClassExit && !a.Outcome.LooksTransient()
+		return !a.Ended.IsZero() && a.Outcome.Class == ClassExit && !a.Outcome.LooksTransient() && !earlierErrors[a.Outcome.Message]
 	}
 	hasFinished := func(a PastAttempt) bool { return !a.Ended.IsZero() && a.Outcome.Class.FinishesTrial() }
 	if len(inView) >= 2 && hasCrashed(inView[0]) && hasCrashed(inView[1]) && !slices.ContainsFunc(inView, hasFinished) {
-		return fmt.Sprintf("the first trials with their own copy failed (%s)", inView[0].Outcome.Describe()), true
+		return fmt.Sprintf("%s (%s)", ObstacleCrash, inView[0].Outcome.Describe()), true
 	}
 	return obstacle, false
 }

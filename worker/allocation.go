@@ -66,7 +66,7 @@ const warningLead = 2*time.Minute + 10*time.Second
 func (at *attempt) attributeToTimeLimit(out sweeps.Outcome, now time.Time) sweeps.Outcome {
 	cfg := at.agent.cfg
 	lead := cmp.Or(at.task.Grace, cfg.Grace, exec.DefaultGrace) + warningLead
-	if out.Class != sweeps.ClassPreempted || cfg.AllocationEnd.IsZero() || cfg.InRun || cfg.AllocationEnd.Sub(now) > lead {
+	if out.Class != sweeps.ClassPreempted || cfg.AllocationEnd.IsZero() || cfg.RunCoordinator != nil || cfg.AllocationEnd.Sub(now) > lead {
 		return out
 	}
 	length := cmp.Or(cfg.AllocationLength, cfg.AllocationEnd.Sub(at.agent.startTime))

@@ -93,7 +93,7 @@ func (at *attempt) hiddenPathHint(out sweeps.Outcome) (hint sweeps.Hint) {
 		return hint
 	}
 	for _, name := range at.outputsInMessage(out.Message) {
-		if fixes := at.hiddenPathFixes(run.Dir, name); fixes != nil {
+		if fixes := at.hiddenPathFixes(run.Dir, name); fixes != nil && !at.task.AddedOutputs.Covers(name) { // swath withdraws its own entries
 			return sweeps.RemarkHint(fmt.Sprintf("the error names %s, which `outputs` hides from the trials; hint: %s", name, strings.Join(fixes, "; hint: ")))
 		}
 	}

@@ -27,6 +27,8 @@ type keptCode struct {
 	sources *sweeps.SourceText
 	dir     string // the working directory in the copy
 	version string
+	// hasAllModules says that the project's other Python files are pinned too.
+	hasAllModules bool
 	// obstacle says why the attempt runs the edited code after all; empty if it does not.
 	obstacle        string
 	changesAreEdits bool   // see codePin
@@ -40,7 +42,9 @@ func (k *keptCode) isInUse() bool { return k != nil && k.obstacle == "" }
 
 // files returns the pinned files that have a copy.
 func (k *keptCode) files() []sweeps.SourceFile {
-	return slices.DeleteFunc(slices.Clone(k.sources.Files), func(f sweeps.SourceFile) bool { return f.Role != sweeps.FileOfVersion || f.Omitted })
+	return slices.DeleteFunc(slices.Clone(k.sources.Files), func(f sweeps.SourceFile) bool {
+		return (f.Role != sweeps.FileOfVersion || f.Omitted) && !(k.hasAllModules && isOtherModule(f))
+	})
 }
 
 // codeDir returns the directory in which swath reads the attempt's script and config files.
@@ -136,7 +140,7 @@ func (at *attempt) withKeptCode(cmd exec.Command) (exec.Command, error) {
 }
 
 func (at *attempt) describeIgnoredEdit() string {
-	return fmt.Sprintf("%s changed, but the trials keep running the earlier version; hint: to compare the edit, run the sweep file again with --name; "+
+	return fmt.Sprintf("%s changed, but trials keep the earlier version until a command such as `rerun` takes the edit; hint: to compare the edit, run the sweep file again with --name; "+
 		"hint: to use it for the remaining trials of a running sweep, run `swath resume %s`", plural.List(at.program.kept.edited), shell.Quote(at.task.Sweep))
 }
 
@@ -152,7 +156,8 @@ func (at *attempt) concludeKeptCode(began time.Time, out sweeps.Outcome, wasEdit
 		at.program.kept = nil // nothing shows that the user has edited anything
 		return true
 	}
-	if k.isInUse() && out.Class.FinishesTrial() && slices.ContainsFunc(k.edited, at.mayHaveReadOriginal) {
+	hasReadCode := out.Class.FinishesTrial() || (out.Class == sweeps.ClassExit && !k.overlay.WasUsed(""))
+	if k.isInUse() && hasReadCode && slices.ContainsFunc(k.edited, at.mayHaveReadOriginal) {
 		k.obstacle = "the script did not read it with Python's own functions, or its command replaces PYTHONPATH"
 	}
 	if !k.isInUse() || !wasEdited {
@@ -171,10 +176,21 @@ func (at *attempt) mayHaveReadOriginal(name string) bool {
 	switch {
 	case gotEditedCopy, isOfOtherTrials, slices.Contains(k.redirected, name):
 		return false
-	case filepath.Ext(name) == ".py": // the script need not import it
+	case filepath.Ext(name) == ".py" || !at.isPassedToScript(name): // only Python knows of it, and need not open it
 		return !k.overlay.WasUsed("")
 	}
 	return !k.overlay.WasUsed(filepath.Join(at.program.dir, name))
+}
+
+// isPassedToScript reports whether the command, a parameter or a script in another language names a file.
+func (at *attempt) isPassedToScript(name string) bool {
+	text := fmt.Sprint(at.task.Command, at.task.Env, at.start.Params)
+	for _, f := range at.program.kept.files() {
+		if code.IsScript(f.Path) && filepath.Ext(f.Path) != ".py" {
+			text += f.Text
+		}
+	}
+	return strings.Contains(text, filepath.Base(name))
 }
 
 // provenanceWithKeptCode returns what an attempt has run, given what its project has.
@@ -184,10 +200,11 @@ func (at *attempt) provenanceWithKeptCode(inProject *sweeps.Provenance) *sweeps.
 		return inProject
 	}
 	// The changes are relative to the submitted files, which a later command may have replaced.
+	files := k.files()
 	changes := slices.DeleteFunc(slices.Clone(inProject.Files.Changes), func(c sweeps.FileChange) bool {
-		return slices.ContainsFunc(k.files(), func(f sweeps.SourceFile) bool { return f.Path == c.Path })
+		return slices.ContainsFunc(files, func(f sweeps.SourceFile) bool { return f.Path == c.Path })
 	})
-	for _, f := range k.files() {
+	for _, f := range files {
 		if !slices.ContainsFunc(at.task.Sources.Files, func(submitted sweeps.SourceFile) bool {
 			return submitted.Path == f.Path && submitted.Digest == f.Digest
 		}) {

@@ -20,7 +20,7 @@ import (
 // restartsScript matches what makes Python read its main script again.
 var restartsScript = lazyregexp.New(`\bspawn\b|forkserver|[lL]ightning|__file__.*(?:subprocess|exec)|sys\.executable|jit\.script`)
 
-// hasMissedEdit reports whether a script that has ended cannot have read the edits of its pinned files, and then records those files.
+// hasMissedEdit reports whether a script that has ended cannot have read the edits of its pinned files.
 func (at *attempt) hasMissedEdit(began time.Time) bool {
 	pin := at.codePin()
 	if pin == nil {
@@ -38,11 +38,7 @@ func (at *attempt) hasMissedEdit(began time.Time) bool {
 			edited = append(edited, f.Path)
 		}
 	}
-	if edited == nil || slices.ContainsFunc(edited, func(name string) bool { return at.mayHaveReadEdit(name, began) }) {
-		return false
-	}
-	at.program.missedEdits = edited
-	return true
+	return edited != nil && !slices.ContainsFunc(edited, func(name string) bool { return at.mayHaveReadEdit(name, began) })
 }
 
 // mayHaveReadEdit reports whether the script may have read a file after its last write.
@@ -73,6 +69,12 @@ func (at *attempt) mayHaveReadEdit(name string, began time.Time) bool {
 }
 
 func (at *attempt) writesNoBytecode(words []string) bool {
-	_, isInherited := at.lookupEnv("PYTHONDONTWRITEBYTECODE")
-	return isInherited || slices.ContainsFunc(words, func(word string) bool { return word == "-B" || strings.HasPrefix(word, "PYTHONDONTWRITEBYTECODE=") })
+	const variable = "PYTHONDONTWRITEBYTECODE"
+	value, _ := at.lookupEnv(variable)
+	for _, word := range words { // they begin with the sweep file's variables
+		if own, isSet := strings.CutPrefix(word, variable+"="); isSet {
+			value = own
+		}
+	}
+	return value != "" || slices.Contains(words, "-B")
 }

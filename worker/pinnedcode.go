@@ -9,10 +9,12 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"swath/internal/chunk"
 	"swath/internal/fileio"
+	"swath/internal/lazyregexp"
 	"swath/sweeps"
 	"swath/worker/code"
 	"swath/worker/mirror"
@@ -35,9 +37,11 @@ type codePin struct {
 	sources     *sweeps.SourceText // without text until an edit needs it
 	hasText     bool
 	lastRenewal time.Time // the latest one that was applied
-	// An attempt has finished without a write to these files, so a change is the user's. Otherwise, rewrites counts the finished attempts.
-	changesAreEdits bool
-	rewrites        int
+	// An attempt has finished without a write to these files, so a change is the user's.
+	changesAreEdits   bool
+	hasComputedImport bool
+	checkedSources    string      // the ID of the sources for which that is known
+	hasFinished       atomic.Bool // an attempt has, which the coordinator may not know yet when the next one starts
 }
 
 // codePin returns the pin of the attempt's sweep; nil unless it is a script of a local run.
@@ -64,7 +68,33 @@ func (at *attempt) hasEditedPin() bool {
 
 // isEditedIn reports whether an attempt's project has another version. The caller holds pin.mu.
 func (pin *codePin) isEditedIn(at *attempt) bool {
-	return !sweeps.SameCode(at.codeVersionIn(at.task.WorkDir), pin.sources.Version)
+	return !sweeps.SameCode(at.codeVersionIn(at.task.WorkDir), pin.sources.Version) || pin.editedModules(at) != nil
+}
+
+// computedImport matches Python code that chooses a module at run time, so that any module of the project may be part of the program.
+var computedImport = lazyregexp.New(`import_module\(|__import__\(|spec_from_file_location\(|\binstantiate\(|run_(?:path|module)\(|\bexec\(`)
+
+// isOtherModule reports whether a file is Python code outside the code version that can be pinned.
+func isOtherModule(f sweeps.SourceFile) bool {
+	return f.Role == sweeps.FileOfProject && !f.Omitted && filepath.Ext(f.Path) == ".py"
+}
+
+// editedModules returns those of such files that have been edited, if the program may import them. The caller holds pin.mu.
+func (pin *codePin) editedModules(at *attempt) (edited []string) {
+	dir := at.task.WorkDir
+	if pin.checkedSources != pin.sources.ID {
+		pin.checkedSources, pin.hasComputedImport = pin.sources.ID, computedImport().MatchString(at.agent.provenances.programIn(at, dir).Text())
+	}
+	if !pin.hasComputedImport {
+		return nil
+	}
+	for _, f := range pin.sources.Files {
+		path := filepath.Join(dir, f.Path)
+		if isOtherModule(f) && isWrittenSince(path, at.task.SweepCreated) && code.DigestOf(path) != f.Digest {
+			edited = append(edited, f.Path)
+		}
+	}
+	return edited
 }
 
 // codeVersionIn returns the version of the attempt's program in a directory.
@@ -85,12 +115,11 @@ func (at *attempt) findKeptCode() *keptCode {
 	if isNewCommand {
 		pin.lastRenewal = renewal
 	}
-	const rewritesOfTrials = 2
-	if (!pin.changesAreEdits && pin.rewrites >= rewritesOfTrials) || !pin.isEditedIn(at) {
+	if !pin.isEditedIn(at) {
 		return nil
 	}
 
-	kept := &keptCode{changesAreEdits: pin.changesAreEdits}
+	kept := &keptCode{edited: pin.editedModules(at), hasAllModules: pin.hasComputedImport, changesAreEdits: pin.changesAreEdits}
 	for _, f := range pin.sources.Files {
 		if f.Role == sweeps.FileOfVersion && code.DigestOf(filepath.Join(dir, f.Path)) != f.Digest {
 			kept.edited = append(kept.edited, f.Path)
@@ -101,8 +130,9 @@ func (at *attempt) findKeptCode() *keptCode {
 		return err != nil || info.ModTime().Before(renewal)
 	}
 	isWanted := isNewCommand && (kept.edited == nil || slices.ContainsFunc(kept.edited, precedesCommand))
-	if isWanted || at.haveAllTrialsFailed() {
+	if isWanted || (!pin.hasFinished.Load() && at.haveAllTrialsFailed()) {
 		pin.sources, pin.hasText = new(recordProject(dir, at.task)), true
+		pin.sources.ComputeID()
 		if isWanted {
 			return nil
 		}
@@ -119,7 +149,12 @@ func (at *attempt) findKeptCode() *keptCode {
 // haveAllTrialsFailed reports whether the sweep has only failures so far, so that an edit is the fix.
 func (at *attempt) haveAllTrialsFailed() bool {
 	sw, err := at.agent.cfg.RunCoordinator.SweepRecord(at.start.Ref.Sweep)
-	return err == nil && sw.Finished == 0 && (sw.Failed+sw.Retrying > 0 || at.start.Ref.Attempt > 1)
+	if err != nil || sw.Finished > 0 {
+		return false
+	}
+	failures := sw.Failed + sw.Retrying + int64(min(1, at.start.Ref.Attempt-1))
+	firstTrials := min(sw.Running, int64(at.agent.cfg.Slots)) // one that has failed at once says nothing about those that still run
+	return failures >= max(1, firstTrials)
 }
 
 // copyPinnedCode gives kept a directory that shows the project with the pinned files. The caller holds pin.mu.
@@ -137,7 +172,7 @@ func (at *attempt) copyPinnedCode(pin *codePin, kept *keptCode) error {
 		return err
 	}
 	m := mirrorOf(snapshotRootOf(project, pin.sources.Dir), pin.sources.Dir)
-	name := "pinned-" + chunk.Digest(fmt.Appendf(nil, "%s %s %v", at.start.Ref.Sweep, pin.sources.Version, m.From))[:16]
+	name := "pinned-" + chunk.Digest(fmt.Appendf(nil, "%s %s %v", at.start.Ref.Sweep, pin.sources.ID, m.From))[:16]
 	isReady := func(dir string) bool { return canEnterDir(filepath.Join(dir, "tree")) }
 	dir, _, err := at.agent.cache.ensure(at, name, isReady, func() {}, func(_ context.Context, dir string) error {
 		return writePinnedTree(dir, m, kept.files())
@@ -199,7 +234,6 @@ func (at *attempt) recordCodeWrites(began time.Time) {
 	if pin.changesAreEdits {
 		return
 	}
-	pin.rewrites++
 	pin.changesAreEdits = !slices.ContainsFunc(pin.sources.Files, func(f sweeps.SourceFile) bool {
 		return f.Role == sweeps.FileOfVersion && isWrittenSince(filepath.Join(at.program.dir, f.Path), began)
 	})

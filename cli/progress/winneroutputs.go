@@ -64,7 +64,11 @@ func (a *Follower) DescribeWinnerOutputs(ctx context.Context, cl *home.Client, s
 
 // DescribeSharedModel says why a trial from before the sweep's added outputs has no stored model.
 func DescribeSharedModel(sw *sweeps.SweepStatus, trial string) string {
-	return fmt.Sprintf("not stored, because trials shared %s at that time; `swath rerun %s` trains it again", plural.List(sw.AddedOutputs), trial)
+	text := fmt.Sprintf("not stored, because trials shared %s at that time; `swath rerun %s` trains it again", plural.List(sw.AddedOutputs), trial)
+	if sw.AllWarnings.Has(sweeps.WarnEditIgnored) {
+		text += ", with the current code, so undo your edit first"
+	}
+	return text
 }
 
 // describeUnstoredModel says what the trials have saved in the project, and how to get a model of the best trial, which name selects.

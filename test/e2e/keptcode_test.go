@@ -3,6 +3,7 @@
 package e2e_test
 
 import (
+	"fmt"
 	"maps"
 	"os"
 	"os/exec"
@@ -30,6 +31,8 @@ def own():
 if __name__ == "__main__":
     with open("conf.yaml") as file:
         config = json.load(file)["number"]
+    if "--debug" in sys.argv:
+        open("debug.yaml")
     gates = os.environ["GATES"]
     total = config + own()
     if sys.argv[1] == "2":
@@ -52,13 +55,15 @@ type gatedProject struct {
 }
 
 func newGatedProject(t *testing.T, keys string, files map[string]string) gatedProject {
-	if _, err := exec.LookPath("python3"); err != nil {
-		t.Skip("python3 is not installed")
+	// Installed packages may import modules at startup, which hides faults of the overlay.
+	gates, venv := t.TempDir(), t.TempDir()
+	if out, err := exec.Command("python3", "-m", "venv", "--without-pip", venv).CombinedOutput(); err != nil {
+		t.Skipf("cannot create a virtual environment: %v: %s", err, out)
 	}
-	gates := t.TempDir()
+	env := fmt.Sprintf("env: {GATES: %q, PATH: %q, PYTHONDONTWRITEBYTECODE: ''}\n", gates, venv+"/bin:"+os.Getenv("PATH"))
 	all := map[string]string{
-		"s.yaml":   "name: s\nmethod: grid\nmetric: {name: loss}\nparameters: {x: {values: [1, 2, 3, 4]}}\nenv: {GATES: " + gates + "}\n" + keys,
-		"train.py": gatedScript, "pkg/__init__.py": "", "pkg/lib.py": "NUMBER = 100\n", "conf.yaml": `{"number": 100}`, "data/a/1.csv": "", "data/2.csv": "", "log.txt": "",
+		"s.yaml":   "name: s\nmethod: grid\nmetric: {name: loss}\nparameters: {x: {values: [1, 2, 3, 4]}}\n" + env + keys,
+		"train.py": gatedScript, "pkg/__init__.py": "", "pkg/lib.py": "NUMBER = 100\n", "conf.yaml": `{"number": 100}`, "data/a/1.csv": "", "data/2.csv": "", "log.txt": "", "debug.yaml": "",
 	}
 	maps.Copy(all, files)
 	p := gatedProject{editedProject{t, sweepIn(t, all), t.TempDir()}, gates}
@@ -69,8 +74,10 @@ func newGatedProject(t *testing.T, keys string, files map[string]string) gatedPr
 }
 
 // runWith runs the sweep, and calls a function during its second trial.
-func (p gatedProject) runWith(edit func()) harness.Outcome {
-	run := harness.Start(p.t, "run", p.file, "--slots", "1", "--home", p.home)
+func (p gatedProject) runWith(edit func()) harness.Outcome { return p.runOn("1", edit) }
+
+func (p gatedProject) runOn(slots string, edit func()) harness.Outcome {
+	run := harness.Start(p.t, "run", p.file, "--slots", slots, "--home", p.home)
 	testutil.WaitUntil(p.t, "the second trial", func() bool { return fileio.Exists(filepath.Join(p.gates, "reached")) })
 	edit()
 	_ = os.WriteFile(filepath.Join(p.gates, "go"), nil, 0o644)
@@ -81,6 +88,7 @@ func (p gatedProject) editAll() {
 	p.edit("train.py", strings.Replace(gatedScript, "OWN = 100", "OWN = 10", 1))
 	p.edit("pkg/lib.py", "NUMBER = 10\n")
 	p.edit("conf.yaml", `{"number": 10}`)
+	p.edit("debug.yaml", "unused: 1")
 }
 
 func (p gatedProject) hasLosses(want string) {
@@ -106,7 +114,7 @@ func TestALocalSweepKeepsTheSubmittedCode(t *testing.T) {
 				p.editAll()
 				p.edit("run.sh", "echo loss=0\n")
 			}).Want(t, 0)
-			if strings.Count(o.Err, "keep running the earlier version") != 1 {
+			if strings.Count(o.Err, "keep the earlier version") != 1 {
 				t.Errorf("the run says:\n%s", o.Err)
 			}
 			p.hasLosses("301 302 303 304")
@@ -127,13 +135,33 @@ func TestALocalSweepKeepsTheSubmittedCode(t *testing.T) {
 
 func TestATrialThatHasMissedAnEditHasNoWarning(t *testing.T) {
 	t.Parallel()
-	if os.Getenv("PYTHONDONTWRITEBYTECODE") != "" {
-		t.Skip("only bytecode shows when a module was imported")
-	}
 	p := newGatedProject(t, runsTrain, nil)
 	p.runWith(func() { p.edit("pkg/lib.py", "NUMBER = 10\n") }).Want(t, 0)
 	if o := p.swath("best", "s"); strings.Contains(o.Err, "warning") {
 		t.Error(o.Err)
+	}
+}
+
+// Each of the first trials sees a write of the code, but they do not write it themselves.
+func TestEditsDuringTheFirstTrialsAreKeptOut(t *testing.T) {
+	t.Parallel()
+	script := strings.NewReplacer(`== "2"`, `in "12"`, `"/reached"`, `"/reached" + sys.argv[1].strip("2")`).Replace(gatedScript)
+	p := newGatedProject(t, runsTrain, map[string]string{"train.py": script})
+	p.runOn("2", func() { p.edit("pkg/lib.py", "NUMBER = 10\n") }).Want(t, 0)
+	p.hasLosses("301 302 303 304")
+}
+
+func TestAModuleWithAComputedNameIsKeptToo(t *testing.T) {
+	t.Parallel()
+	script := strings.Replace(gatedScript, "from pkg import lib", `lib = __import__("importlib").import_module("models." + "mlp")`, 1)
+	for _, keys := range []string{"", "outputs: [log.txt]\n"} {
+		p := newGatedProject(t, runsTrain+keys, map[string]string{"train.py": script, "models/mlp.py": "NUMBER = 100\n"})
+		p.runWith(func() { p.edit("models/mlp.py", "NUMBER = 10\n") }).Want(t, 0).WantStderr(t, "models/mlp.py changed, but trials keep")
+		p.hasLosses("301 302 303 304")
+		p.hasNoChange("s")
+		p.swath("rerun", "s/2")
+		p.hasLosses("301 302 213 304")
+		p.swath("results", "s").WantStderr(t, "models/mlp.py changed after trials 0-1, 3")
 	}
 }
 

@@ -99,7 +99,7 @@ func TestAnUnpreparedScriptThatKeepsChanging(t *testing.T) {
 	run := laptop.start("swath run sweep.yaml --slots 1")
 	laptop.await("test -e ~/holding && swath results s --where 'width == 3' --format csv | grep -q finished")
 	laptop.ok("echo 'def score(w): return 50' > net.py && rm ~/hold")
-	run.Wait().Want(t, 0).WantStderr(t, "swath has added that to `outputs`", "net.py changed, but the trials keep running the earlier version")
+	run.Wait().Want(t, 0).WantStderr(t, "swath has added that to `outputs`", "net.py changed, but trials keep the earlier version")
 
 	if o := laptop.ok("swath results s --columns val_acc --sort width --format csv").WantStdout(t, "309\n310\n309\n308\n307\n306\n305\n"); strings.Contains(o.Err, "warning") {
 		t.Errorf("the results have a warning: %s", o.Err)

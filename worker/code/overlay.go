@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-//go:embed overlay.py
+//go:embed sitecustomize.py
 var overlayHook []byte
 
 // Overlay makes Python read copies in place of some files. The files keep their paths, and the script its working directory, so it finds and

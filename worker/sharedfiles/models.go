@@ -28,13 +28,23 @@ func (w *Watcher) recordModelReads() {
 		for _, t := range w.trials {
 			switch {
 			case !t.running || r.openedAt < t.startClock:
-			case r.writtenAt < t.startClock:
+			case r.writtenAt < t.startClock || t.hadNeighborAt(r.writtenAt):
 				t.loaded[r.path] = true
 			default:
 				t.readBack[r.path] = true
 			}
 		}
 	}
+}
+
+// hadNeighborAt reports whether another watched trial was running at a time of the read log.
+func (t *Trial) hadNeighborAt(clock int) bool {
+	for _, other := range t.watcher.trials {
+		if other != t && other.startClock <= clock && (other.running || (other.endClock >= clock && other.endTime.After(t.startTime))) {
+			return true
+		}
+	}
+	return false
 }
 
 // recordModelsAtEnd completes the reads of a trial. Where the system shows none, a load call in the source counts.

@@ -51,3 +51,18 @@ func TestModelUse(t *testing.T) {
 		}
 	}
 }
+
+// A trial starts while another one is about to save, and loads that model after its imports.
+func TestAModelThatANeighborSavedCountsAsLoaded(t *testing.T) {
+	t.Parallel()
+	p := newProject(t)
+	first, second := p.begin(0), p.begin(1)
+	p.write("last.pt", "the first trial's")
+	first.End()
+	p.read("last.pt")
+	p.write("last.pt", "the second trial's")
+	second.End()
+	if use, _ := second.ModelUse(true, false); len(use.Loaded) != 1 {
+		t.Errorf("the use is %+v", use)
+	}
+}

@@ -75,17 +75,17 @@ type Trial struct {
 
 	// The watcher's mu guards these fields.
 
-	running            bool
-	startTime, endTime time.Time
-	scoreTimes         []time.Time        // when its first values were reported
-	completed          bool               // the script ran to its end, so it has written all its files
-	valueCount         int                // how many the objective has
-	result             float64            // the last value of the objective; NaN for none
-	scores             map[string]float64 // the last value of the objective, and of each metric that could become it
-	readFiles          []string           // the files of earlier trials that were read, and not written, while it ran
-	startClock         int                // of the watcher's readLog
-	loaded, readBack   map[string]bool    // see sweeps.ModelUse
-	hasMetModel        bool
+	running              bool
+	startTime, endTime   time.Time
+	scoreTimes           []time.Time        // when its first values were reported
+	completed            bool               // the script ran to its end, so it has written all its files
+	valueCount           int                // how many the objective has
+	result               float64            // the last value of the objective; NaN for none
+	scores               map[string]float64 // the last value of the objective, and of each metric that could become it
+	readFiles            []string           // the files of earlier trials that were read, and not written, while it ran
+	startClock, endClock int                // of the watcher's readLog
+	loaded, readBack     map[string]bool    // see sweeps.ModelUse
+	hasMetModel          bool
 }
 
 // file is what is known of a regular file.
@@ -168,7 +168,7 @@ func (t *Trial) End() {
 	t.recordReads()
 	t.recordModelsAtEnd()
 	w.endedCount++
-	t.running = false
+	t.running, t.endClock = false, w.reads.tick()
 	t.endTime = w.now()
 	w.activeCount--
 	if w.activeCount == 0 {

@@ -1,6 +1,6 @@
 """Make this interpreter read copies in place of some files of a project, which keep their paths.
 
-overlay.go installs this module as sitecustomize. It imports nothing that a project's own module could have to shadow.
+overlay.go installs this module as sitecustomize. It imports nothing that a project's own module could shadow.
 """
 
 from __future__ import annotations
@@ -71,9 +71,11 @@ class Open:
 
 
 def get_code(loader: SourceFileLoader, name: str) -> CodeType | None:
-    """Compile a module from its copy. The cache of bytecode belongs to the original, so it is neither read nor written."""
+    """Compile a module from its copy. The cached bytecode is that of the original, so it is left alone."""
     copy = find_copy(loader.path)
-    return compile(read_bytes(copy), loader.path, "exec", dont_inherit=True) if copy else original_get_code(loader, name)
+    if not copy:
+        return original_get_code(loader, name)
+    return compile(read_bytes(copy), loader.path, "exec", dont_inherit=True)
 
 
 class MainScript:
@@ -89,10 +91,10 @@ class MainScript:
         sys.path_hooks.remove(MainScript)
         self.path = path
 
-    def find_spec(self, name: str, target: object = None) -> ModuleSpec:
-        """Describe the script as the module __main__."""
+    def find_spec(self, name: str, target: object = None) -> ModuleSpec | None:
+        """Describe the script as the module __main__. Python also asks for the modules that it needs to run it."""
         loader: Any = self
-        return ModuleSpec(name, loader, origin=self.path)
+        return ModuleSpec(name, loader, origin=self.path) if name == "__main__" else None
 
     def get_code(self, name: str) -> CodeType:
         """Return code that runs the script in the state that Python would have prepared for it."""
