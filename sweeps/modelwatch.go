@@ -90,10 +90,12 @@ func ReviewModels(sw *Sweep, trials []*Trial) ModelReview {
 	r := modelReviewer{w, slices.DeleteFunc(slices.Clone(trials), func(t *Trial) bool { return t.Run == nil || t.IsReused() })}
 	review := ModelReview{AddedOutputs: w.Shared, Obstacle: w.Obstacle, Unranked: slices.Clip(w.Unranked)}
 	review.Resumes = slices.ContainsFunc(w.Reports, func(report ModelReport) bool { return report.UsesCheckpoints })
-	if obstacle, affectsAdded := r.findObstacle(); affectsAdded {
+	obstacle, affectsAdded := r.findObstacle()
+	switch {
+	case affectsAdded:
 		review.AddedOutputs, review.Obstacle = nil, obstacle
-	} else if review.Obstacle = cmp.Or(review.Obstacle, obstacle); review.Obstacle != "" {
-		review.AddedOutputs = sw.AddedOutputs
+	case obstacle != "" || review.Obstacle != "":
+		review.AddedOutputs, review.Obstacle = sw.AddedOutputs, cmp.Or(review.Obstacle, obstacle)
 	}
 
 	var firstSpoiled time.Time

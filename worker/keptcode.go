@@ -30,11 +30,10 @@ type keptCode struct {
 	// hasAllModules says that the project's other Python files are pinned too.
 	hasAllModules bool
 	// obstacle says why the attempt runs the edited code after all; empty if it does not.
-	obstacle        string
-	changesAreEdits bool   // see codePin
-	scripts         string // their text, unless changesAreEdits; read when it is needed
-	overlay         code.Overlay
-	redirected      []string // the files that the trial certainly gets from the copy
+	obstacle      string
+	alwaysWritten map[string]bool // see codePin
+	overlay       code.Overlay
+	redirected    []string // the files that the trial certainly gets from the copy
 }
 
 // isInUse reports whether the attempt runs the pinned code. k may be nil.
@@ -87,21 +86,6 @@ func namesFile(word, dir, name string) bool {
 	return filepath.Join(dir, word) == filepath.Join(dir, name) || filepath.Clean(word) == filepath.Join(dir, name)
 }
 
-// mayBeWrittenByTrial reports whether a change of a pinned file could come from the attempt itself. A file that no script names is only run
-// or imported.
-func (at *attempt) mayBeWrittenByTrial(name string) bool {
-	k := at.program.kept
-	if !k.changesAreEdits && k.scripts == "" {
-		k.scripts = at.agent.provenances.programIn(at, at.program.codeDir()).Text()
-		for i, word := range at.task.Command {
-			if command.IsShellScript(at.task.Command, i) {
-				k.scripts += word
-			}
-		}
-	}
-	return strings.Contains(k.scripts, filepath.Base(name))
-}
-
 // withKeptCode returns the command as it runs the pinned code.
 func (at *attempt) withKeptCode(cmd exec.Command) (exec.Command, error) {
 	k, dir := at.program.kept, at.program.dir
@@ -117,7 +101,7 @@ func (at *attempt) withKeptCode(cmd exec.Command) (exec.Command, error) {
 	var files []code.OverlaidFile
 	cmd.Argv = slices.Clone(cmd.Argv)
 	for _, f := range k.files() {
-		file := code.OverlaidFile{Path: filepath.Join(dir, f.Path), Copy: filepath.Join(k.dir, f.Path), MayBeRewritten: at.mayBeWrittenByTrial(f.Path)}
+		file := code.OverlaidFile{Path: filepath.Join(dir, f.Path), Copy: filepath.Join(k.dir, f.Path)}
 		files = append(files, file)
 		if at.view != nil || !slices.Contains(k.redirected, f.Path) {
 			continue
@@ -133,7 +117,8 @@ func (at *attempt) withKeptCode(cmd exec.Command) (exec.Command, error) {
 	}
 	cmd.Env = append(slices.Clip(cmd.Env), environ.Prepend(append(os.Environ(), cmd.Env...), "PYTHONPATH", k.overlay.Dir))
 	cmd.Warm = false // a fork would not load the overlay
-	if !slices.ContainsFunc(k.edited, at.mayBeWrittenByTrial) {
+	mayBeOwnWrite := func(name string) bool { return at.view == nil && (k.alwaysWritten == nil || k.alwaysWritten[name]) }
+	if !slices.ContainsFunc(k.edited, mayBeOwnWrite) {
 		at.editNote.Store(new(at.describeIgnoredEdit()))
 	}
 	return cmd, k.overlay.Create(files)
@@ -152,19 +137,26 @@ func (at *attempt) concludeKeptCode(began time.Time, out sweeps.Outcome, wasEdit
 		return wasEdited && !at.hasMissedEdit(began)
 	}
 	isWritten := func(name string) bool { return isWrittenSince(filepath.Join(at.program.dir, name), began) }
-	if slices.ContainsFunc(k.edited, func(name string) bool { return isWritten(name) && at.mayBeWrittenByTrial(name) }) {
-		at.program.kept = nil // nothing shows that the user has edited anything
-		return true
+	isUsersEdit := func(name string) bool {
+		path := filepath.Join(at.program.dir, name)
+		return !isWritten(name) || at.view != nil || (k.isInUse() && k.overlay.WasUsed(path) && !k.overlay.WasBypassed(path))
 	}
-	hasReadCode := out.Class.FinishesTrial() || (out.Class == sweeps.ClassExit && !k.overlay.WasUsed(""))
-	if k.isInUse() && hasReadCode && slices.ContainsFunc(k.edited, at.mayHaveReadOriginal) {
+	edits := slices.DeleteFunc(slices.Clone(k.edited), func(name string) bool { return !isUsersEdit(name) })
+	if len(k.edited) > 0 && len(edits) == 0 {
+		at.program.kept = nil // nothing shows that the user has edited anything
+		return wasEdited
+	}
+	if k.isInUse() && out.Class.FinishesTrial() && slices.ContainsFunc(edits, at.mayHaveReadOriginal) {
 		k.obstacle = "the script did not read it with Python's own functions, or its command replaces PYTHONPATH"
+		if sweeps.SameCode(at.codeVersionIn(at.program.dir), k.version) {
+			at.program.kept = nil // the script may not use these modules at all
+		}
 	}
 	if !k.isInUse() || !wasEdited {
 		return wasEdited
 	}
 	return slices.ContainsFunc(k.sources.Files, func(f sweeps.SourceFile) bool {
-		return f.InVersion() && isWritten(f.Path) && (f.Omitted || at.mayHaveReadOriginal(f.Path) || at.mayBeWrittenByTrial(f.Path))
+		return f.InVersion() && isWritten(f.Path) && (f.Omitted || at.mayHaveReadOriginal(f.Path) || k.overlay.WasBypassed(filepath.Join(at.program.dir, f.Path)))
 	})
 }
 
@@ -176,21 +168,10 @@ func (at *attempt) mayHaveReadOriginal(name string) bool {
 	switch {
 	case gotEditedCopy, isOfOtherTrials, slices.Contains(k.redirected, name):
 		return false
-	case filepath.Ext(name) == ".py" || !at.isPassedToScript(name): // only Python knows of it, and need not open it
+	case filepath.Ext(name) == ".py" || command.LoadsConfig(at.agent.provenances.programIn(at, k.dir).Text(), name): // Python need not open it
 		return !k.overlay.WasUsed("")
 	}
 	return !k.overlay.WasUsed(filepath.Join(at.program.dir, name))
-}
-
-// isPassedToScript reports whether the command, a parameter or a script in another language names a file.
-func (at *attempt) isPassedToScript(name string) bool {
-	text := fmt.Sprint(at.task.Command, at.task.Env, at.start.Params)
-	for _, f := range at.program.kept.files() {
-		if code.IsScript(f.Path) && filepath.Ext(f.Path) != ".py" {
-			text += f.Text
-		}
-	}
-	return strings.Contains(text, filepath.Base(name))
 }
 
 // provenanceWithKeptCode returns what an attempt has run, given what its project has.

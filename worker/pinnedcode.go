@@ -37,11 +37,13 @@ type codePin struct {
 	sources     *sweeps.SourceText // without text until an edit needs it
 	hasText     bool
 	lastRenewal time.Time // the latest one that was applied
-	// An attempt has finished without a write to these files, so a change is the user's.
-	changesAreEdits   bool
+	// alwaysWritten are the files that were written during each finished attempt, so that trials may write them, as a wrapper with sed does.
+	// Their change is announced only after an attempt has left them alone.
+	alwaysWritten     map[string]bool // nil before the first one
 	hasComputedImport bool
-	checkedSources    string      // the ID of the sources for which that is known
-	hasFinished       atomic.Bool // an attempt has, which the coordinator may not know yet when the next one starts
+	checkedSources    string // the ID of the sources for which that is known
+	// These count the attempts that have ended, which the coordinator may not know yet when the next one starts.
+	finished, failed atomic.Int64
 }
 
 // codePin returns the pin of the attempt's sweep; nil unless it is a script of a local run.
@@ -68,7 +70,7 @@ func (at *attempt) hasEditedPin() bool {
 
 // isEditedIn reports whether an attempt's project has another version. The caller holds pin.mu.
 func (pin *codePin) isEditedIn(at *attempt) bool {
-	return !sweeps.SameCode(at.codeVersionIn(at.task.WorkDir), pin.sources.Version) || pin.editedModules(at) != nil
+	return pin.editedModules(at) != nil || !sweeps.SameCode(at.codeVersionIn(at.task.WorkDir), pin.sources.Version)
 }
 
 // computedImport matches Python code that chooses a module at run time, so that any module of the project may be part of the program.
@@ -119,7 +121,7 @@ func (at *attempt) findKeptCode() *keptCode {
 		return nil
 	}
 
-	kept := &keptCode{edited: pin.editedModules(at), hasAllModules: pin.hasComputedImport, changesAreEdits: pin.changesAreEdits}
+	kept := &keptCode{edited: pin.editedModules(at), hasAllModules: pin.hasComputedImport, alwaysWritten: pin.alwaysWritten}
 	for _, f := range pin.sources.Files {
 		if f.Role == sweeps.FileOfVersion && code.DigestOf(filepath.Join(dir, f.Path)) != f.Digest {
 			kept.edited = append(kept.edited, f.Path)
@@ -130,7 +132,7 @@ func (at *attempt) findKeptCode() *keptCode {
 		return err != nil || info.ModTime().Before(renewal)
 	}
 	isWanted := isNewCommand && (kept.edited == nil || slices.ContainsFunc(kept.edited, precedesCommand))
-	if isWanted || (!pin.hasFinished.Load() && at.haveAllTrialsFailed()) {
+	if isWanted || pin.haveAllTrialsFailed(at) {
 		pin.sources, pin.hasText = new(recordProject(dir, at.task)), true
 		pin.sources.ComputeID()
 		if isWanted {
@@ -147,14 +149,21 @@ func (at *attempt) findKeptCode() *keptCode {
 }
 
 // haveAllTrialsFailed reports whether the sweep has only failures so far, so that an edit is the fix.
-func (at *attempt) haveAllTrialsFailed() bool {
+func (pin *codePin) haveAllTrialsFailed(at *attempt) bool {
+	minFailures := int64(min(2, at.agent.cfg.Slots)) // one bad configuration says nothing about the trials that still run
 	sw, err := at.agent.cfg.RunCoordinator.SweepRecord(at.start.Ref.Sweep)
-	if err != nil || sw.Finished > 0 {
-		return false
+	return err == nil && sw.Finished+pin.finished.Load() == 0 && pin.failed.Load() >= minFailures
+}
+
+// countOutcome counts an attempt whose script has ended, before the next one takes its slot.
+func (at *attempt) countOutcome(out sweeps.Outcome) {
+	switch pin := at.codePin(); {
+	case pin == nil:
+	case out.Class.FinishesTrial():
+		pin.finished.Add(1)
+	case out.MayPass():
+		pin.failed.Add(1)
 	}
-	failures := sw.Failed + sw.Retrying + int64(min(1, at.start.Ref.Attempt-1))
-	firstTrials := min(sw.Running, int64(at.agent.cfg.Slots)) // one that has failed at once says nothing about those that still run
-	return failures >= max(1, firstTrials)
 }
 
 // copyPinnedCode gives kept a directory that shows the project with the pinned files. The caller holds pin.mu.
@@ -223,7 +232,7 @@ func writePinnedTree(dir string, m mirror.Mirror, files []sweeps.SourceFile) err
 	return os.Rename(m.To, filepath.Join(dir, "tree"))
 }
 
-// recordCodeWrites learns from a finished attempt whether trials write the files of the code version, as a wrapper with sed does.
+// recordCodeWrites learns from a finished attempt which of the pinned files trials may write.
 func (at *attempt) recordCodeWrites(began time.Time) {
 	pin := at.codePin()
 	if pin == nil {
@@ -231,12 +240,14 @@ func (at *attempt) recordCodeWrites(began time.Time) {
 	}
 	pin.mu.Lock()
 	defer pin.mu.Unlock()
-	if pin.changesAreEdits {
-		return
+	written := map[string]bool{} // a new map, because attempts keep the earlier one
+	for _, f := range pin.sources.Files {
+		isPinned := f.Role == sweeps.FileOfVersion || (pin.hasComputedImport && isOtherModule(f))
+		if isPinned && (pin.alwaysWritten == nil || pin.alwaysWritten[f.Path]) && isWrittenSince(filepath.Join(at.program.dir, f.Path), began) {
+			written[f.Path] = true
+		}
 	}
-	pin.changesAreEdits = !slices.ContainsFunc(pin.sources.Files, func(f sweeps.SourceFile) bool {
-		return f.Role == sweeps.FileOfVersion && isWrittenSince(filepath.Join(at.program.dir, f.Path), began)
-	})
+	pin.alwaysWritten = written
 }
 
 func isWrittenSince(path string, since time.Time) bool {

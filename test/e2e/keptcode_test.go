@@ -165,6 +165,20 @@ func TestAModuleWithAComputedNameIsKeptToo(t *testing.T) {
 	}
 }
 
+func TestCodeThatTrialsWriteIsNotKept(t *testing.T) {
+	t.Parallel()
+	computed := strings.Replace(gatedScript, "from pkg import lib", `lib = __import__("pkg.lib").lib`, 1)
+	for _, script := range []string{gatedScript, computed} {
+		wrapper := "name=lib; echo \"NUMBER = ${1}00\" >pkg/$name.py; python3 -B train.py $1\n"
+		p := newGatedProject(t, "command: [sh, run.sh, '${x}']\n", map[string]string{"train.py": script, "run.sh": wrapper})
+		if o := p.runWith(func() {}).Want(t, 0); strings.Contains(o.Err, "earlier version") {
+			t.Error(o.Err)
+		}
+		p.hasLosses("301 402 503 604")
+		p.swath("best", "s")
+	}
+}
+
 func TestResumeTakesTheEditForARunningSweep(t *testing.T) {
 	t.Parallel()
 	p := newGatedProject(t, runsTrain, nil)

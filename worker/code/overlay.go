@@ -18,19 +18,15 @@ type Overlay struct {
 	Dir string // belongs at the beginning of PYTHONPATH
 }
 
-// OverlaidFile is a file of an [Overlay].
-type OverlaidFile struct {
-	Path, Copy string
-	// MayBeRewritten says that the trial may write the file before it reads it. The copy then counts only while the file stays as it is now.
-	MayBeRewritten bool
-}
+// OverlaidFile is a file of an [Overlay]. A trial may write it before it reads it, so the copy counts only while the file stays as it is now.
+type OverlaidFile struct{ Path, Copy string }
 
 // Create creates the overlay's directory.
 func (o Overlay) Create(files []OverlaidFile) error {
 	var list []byte
 	for _, f := range files {
 		modified := ""
-		if info, err := os.Stat(f.Path); err == nil && f.MayBeRewritten {
+		if info, err := os.Stat(f.Path); err == nil {
 			modified = fmt.Sprint(info.ModTime().UnixNano())
 		}
 		list = fmt.Appendf(list, "%s\x00%s\x00%s\x00", realPath(f.Path), f.Copy, modified)
@@ -44,11 +40,18 @@ func (o Overlay) Create(files []OverlaidFile) error {
 
 // WasUsed reports whether a process has read the copy of a file, or of any file if the path is empty. None does if a wrapper replaces PYTHONPATH.
 func (o Overlay) WasUsed(path string) bool {
-	used, _ := os.ReadFile(filepath.Join(o.Dir, "used")) // the first use creates it
+	return o.hasRecord("used", path)
+}
+
+// WasBypassed reports whether a process has read the file itself, because it was written after the overlay was created.
+func (o Overlay) WasBypassed(path string) bool { return o.hasRecord("bypassed", path) }
+
+func (o Overlay) hasRecord(list, path string) bool {
+	paths, _ := os.ReadFile(filepath.Join(o.Dir, list)) // the first entry creates it
 	if path == "" {
-		return len(used) > 0
+		return len(paths) > 0
 	}
-	return strings.Contains("\x00"+string(used), "\x00"+realPath(path)+"\x00")
+	return strings.Contains("\x00"+string(paths), "\x00"+realPath(path)+"\x00")
 }
 
 // realPath resolves the links in a path, whose last element may be missing.

@@ -31,14 +31,14 @@ def read_bytes(path: str) -> bytes:
 FIELDS = [os.fsdecode(field) for field in read_bytes(os.path.join(HERE, "files")).split(b"\0")]
 COPIES = {FIELDS[i]: (FIELDS[i + 1], FIELDS[i + 2]) for i in range(0, len(FIELDS) - 2, 3)}
 NAMES = {os.path.basename(path) for path in COPIES}
-recorded: set[str] = set()
+recorded: set[tuple[str, str]] = set()
 
 
-def record(path: str) -> None:
-    """Tell the worker that a copy was used."""
-    if path not in recorded:
-        recorded.add(path)
-        with original_open(os.path.join(HERE, "used"), "ab") as file:
+def record(name: str, path: str) -> None:
+    """Add a file to a list that tells the worker which version was read."""
+    if (name, path) not in recorded:
+        recorded.add((name, path))
+        with original_open(os.path.join(HERE, name), "ab") as file:
             file.write(os.fsencode(path) + b"\0")
 
 
@@ -48,9 +48,12 @@ def find_copy(file: object) -> str | None:
         return None
     path = os.path.realpath(os.fsdecode(file))
     copy, modified = COPIES.get(path, ("", ""))
-    if not copy or (modified and os.path.exists(path) and str(os.stat(path).st_mtime_ns) != modified):
-        return None  # the trial may have written the file itself
-    record(path)
+    if not copy:
+        return None
+    if modified and os.path.exists(path) and str(os.stat(path).st_mtime_ns) != modified:
+        record("bypassed", path)  # the trial may have written the file itself
+        return None
+    record("used", path)
     return copy
 
 
