@@ -751,9 +751,9 @@ if __name__ == "__main__":
 SHARES_A_FILE = """
 import json, os, sys
 x = int(sys.argv[1].removeprefix("--x="))
-w = json.load(open("checkpoint.pt")) if os.path.exists("checkpoint.pt") else 0
+w = json.load(open("checkpoint.json")) if os.path.exists("checkpoint.json") else 0
 print(f"step=1 loss={w + x}")
-json.dump(w + x, open("checkpoint.pt", "w"))
+json.dump(w + x, open("checkpoint.json", "w"))
 """
 
 
@@ -803,14 +803,14 @@ class Notebook(InDirectory):
         for rank in (lambda s: s.best, lambda s: s.best_trials, lambda s: s.results(), lambda s: s.series()):
             s = swath.sweep("train", home=self.home)
             with contextlib.redirect_stderr(io.StringIO()) as shown:
-                with self.assertWarnsRegex(UserWarning, "checkpoint.pt") as caught:
+                with self.assertWarnsRegex(UserWarning, "checkpoint.json") as caught:
                     rank(s)
                 with warnings.catch_warnings():
                     warnings.simplefilter("error")
                     self.assertNotIn("warnings", s.results()[-1])
                     self.assertEqual([], s.results(where="x > 3"))
             self.assertEqual(__file__, caught.filename)
-            self.assertNotIn("checkpoint.pt", shown.getvalue())
+            self.assertNotIn("checkpoint.json", shown.getvalue())
 
     def test_a_failure_shows_its_traceback(self):
         def train(x):

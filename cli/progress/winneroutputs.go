@@ -22,6 +22,7 @@ import (
 	"swath/sweeps/configfile"
 	"swath/sweeps/spec"
 	"swath/worker"
+	"swath/worker/outputpaths"
 )
 
 // maxOutputs limits the winners whose outputs are described.
@@ -49,7 +50,7 @@ func (a *Follower) DescribeWinnerOutputs(ctx context.Context, cl *home.Client, s
 			model := DescribeModel(ctx, cl, sw, file, found[0], name)
 			add("model", prefix, model...)
 			if model == nil && i == 0 { // the other winners need the same change
-				add("model", prefix, describeUnstoredModel(sw, name)...)
+				add("model", prefix, describeUnstoredModel(sw, file, name)...)
 			}
 			add("files", prefix, a.describeArtifacts(ctx, cl, sw, file, found[0], name, model != nil)...)
 		}
@@ -72,9 +73,10 @@ func DescribeSharedModel(sw *sweeps.SweepStatus, trial string) string {
 }
 
 // describeUnstoredModel says what the trials have saved in the project, and how to get a model of the best trial, which name selects.
-func describeUnstoredModel(sw *sweeps.SweepStatus, name string) []string {
+func describeUnstoredModel(sw *sweeps.SweepStatus, file *spec.Spec, name string) []string {
 	if len(sw.AddedOutputs) > 0 {
-		return []string{DescribeSharedModel(sw, name)}
+		entries := slices.Concat(file.Outputs, sw.AddedOutputs) // the file may have been parsed before they were added
+		return []string{DescribeSharedModel(sw, name), "for the next sweep, " + outputpaths.Project{Outputs: file.Outputs}.OutputsHint(entries)}
 	}
 	i := slices.IndexFunc(sw.AllWarnings, func(w sweeps.Warning) bool { return w.Kind == sweeps.WarnSavedModel })
 	if i < 0 {
