@@ -123,7 +123,10 @@ func (c *Coordinator) winningTrials(sw *sweeps.Sweep) ([]int64, error) {
 // missingModelWarnings warns about the winners of an ended sweep whose models were deleted. That happens if more configurations could
 // win than are kept, and if an edit or a discarded trial changes the ranking.
 func (c *Coordinator) missingModelWarnings(st *sweeps.SweepStatus, file *spec.Spec, others sweeps.Warnings) (list sweeps.Warnings) {
-	if !st.State.Terminal() || file.DiscardFinalModel || st.MayBe.WithholdWinner() || c.HasMixedResults(st.Sweep) || !c.savesModels(st.Sweep) {
+	if !st.State.Terminal() || file.DiscardFinalModel || st.MayBe.WithholdWinner() || c.HasMixedResults(st.Sweep) {
+		return nil
+	}
+	if len(st.AddedOutputs) == 0 && !c.savesModels(st.Sweep) {
 		return nil
 	}
 	indices, err := c.winningTrials(st.Sweep)
@@ -139,7 +142,12 @@ func (c *Coordinator) missingModelWarnings(st *sweeps.SweepStatus, file *spec.Sp
 	for _, t := range trials {
 		wasEvicted := slices.ContainsFunc(files.Evictions, func(e sweeps.Eviction) bool { return e.Index == t.Index })
 		isReported := wasEvicted && others.Has(sweeps.WarnEvicted)
-		if c.lacksModel(t, file) && !isReported {
+		if len(st.AddedOutputs) > 0 && t.Assigned.Before(st.ModelWatch.Since) && t.ResumePoint() < 0 {
+			list.Add(sweeps.Warning{
+				Kind: sweeps.WarnShared, Trial: t.Index, Problem: "is the best trial, but its model is not stored, and later trials may have overwritten it",
+				Fix: fmt.Sprintf("`swath rerun %s` trains it again, with the current code", shell.Quote(fmt.Sprintf("%s/%d", st.Name, t.Index))),
+			})
+		} else if c.lacksModel(t, file) && !isReported {
 			list.Add(sweeps.Warning{
 				Kind: sweeps.WarnNoModel, Trial: t.Index, Problem: "is the best trial of a winning configuration, but its model has been deleted",
 				Fix: fmt.Sprintf("`swath rerun %s` trains it again", shell.Quote(fmt.Sprintf("%s/%d", st.Name, t.Index))),

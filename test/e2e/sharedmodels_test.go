@@ -67,8 +67,12 @@ func TestNothingIsRepeatedWithoutARead(t *testing.T) {
 	p.swath("run", p.file, "--slots", "1").WantStdout(t, "best trial: 0", "swath rerun s/best")
 	p.swath("results", "s", "--columns", "attempts", "--format", "csv").WantStdout(t, "1\n1\n1\n1\n1\n1\n")
 	harness.RunInProcess(t, "checkpoints", "get", "s/best", "--out", t.TempDir(), "--home", p.home).Want(t, 2).WantStderr(t, "swath rerun s/0")
+	p.swath("results", "s").WantStderr(t, "its model is not stored")
 	p.swath("rerun", "s/0")
 	p.hasModel("s/best", "last.pt", "3\n")
+	if o := p.swath("results", "s"); strings.Contains(o.Err, "warning") {
+		t.Error(o.Err)
+	}
 }
 
 func TestEmptyOutputsLetTrialsShareAModel(t *testing.T) {
