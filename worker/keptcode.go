@@ -27,8 +27,7 @@ type keptCode struct {
 	sources *sweeps.SourceText
 	dir     string // the working directory in the copy
 	version string
-	// hasAllModules says that the project's other Python files are pinned too.
-	hasAllModules bool
+	files   []sweeps.SourceFile // the pinned files that have a copy
 	// obstacle says why the attempt runs the edited code after all; empty if it does not.
 	obstacle      string
 	alwaysWritten map[string]bool // see codePin
@@ -38,13 +37,6 @@ type keptCode struct {
 
 // isInUse reports whether the attempt runs the pinned code. k may be nil.
 func (k *keptCode) isInUse() bool { return k != nil && k.obstacle == "" }
-
-// files returns the pinned files that have a copy.
-func (k *keptCode) files() []sweeps.SourceFile {
-	return slices.DeleteFunc(slices.Clone(k.sources.Files), func(f sweeps.SourceFile) bool {
-		return (f.Role != sweeps.FileOfVersion || f.Omitted) && !(k.hasAllModules && isOtherModule(f))
-	})
-}
 
 // codeDir returns the directory in which swath reads the attempt's script and config files.
 func (p *program) codeDir() string {
@@ -65,7 +57,7 @@ func (at *attempt) keepPinnedCode() {
 		return
 	}
 	words := code.CommandWords(k.dir, at.task)
-	for _, f := range k.files() {
+	for _, f := range k.files {
 		isNamedShellScript := command.IsShellFile(command.Source{Name: f.Path, Text: []byte(f.Text)}) &&
 			slices.ContainsFunc(words, func(word string) bool { return namesFile(word, dir, f.Path) })
 		isRedirected := at.task.NeedsView() || (isNamedShellScript && !ownPath().MatchString(f.Text))
@@ -100,7 +92,7 @@ func (at *attempt) withKeptCode(cmd exec.Command) (exec.Command, error) {
 	k.overlay.Dir = filepath.Join(attemptDir, "overlay")
 	var files []code.OverlaidFile
 	cmd.Argv = slices.Clone(cmd.Argv)
-	for _, f := range k.files() {
+	for _, f := range k.files {
 		file := code.OverlaidFile{Path: filepath.Join(dir, f.Path), Copy: filepath.Join(k.dir, f.Path)}
 		files = append(files, file)
 		if at.view != nil || !slices.Contains(k.redirected, f.Path) {
@@ -181,11 +173,10 @@ func (at *attempt) provenanceWithKeptCode(inProject *sweeps.Provenance) *sweeps.
 		return inProject
 	}
 	// The changes are relative to the submitted files, which a later command may have replaced.
-	files := k.files()
 	changes := slices.DeleteFunc(slices.Clone(inProject.Files.Changes), func(c sweeps.FileChange) bool {
-		return slices.ContainsFunc(files, func(f sweeps.SourceFile) bool { return f.Path == c.Path })
+		return slices.ContainsFunc(k.files, func(f sweeps.SourceFile) bool { return f.Path == c.Path })
 	})
-	for _, f := range files {
+	for _, f := range k.files {
 		if !slices.ContainsFunc(at.task.Sources.Files, func(submitted sweeps.SourceFile) bool {
 			return submitted.Path == f.Path && submitted.Digest == f.Digest
 		}) {

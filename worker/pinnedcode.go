@@ -65,12 +65,14 @@ func (at *attempt) hasEditedPin() bool {
 	}
 	pin.mu.Lock()
 	defer pin.mu.Unlock()
-	return pin.isEditedIn(at)
+	_, isEdited := pin.findEdits(at)
+	return isEdited
 }
 
-// isEditedIn reports whether an attempt's project has another version. The caller holds pin.mu.
-func (pin *codePin) isEditedIn(at *attempt) bool {
-	return pin.editedModules(at) != nil || !sweeps.SameCode(at.codeVersionIn(at.task.WorkDir), pin.sources.Version)
+// findEdits reports whether an attempt's project differs from the pin, and which modules outside the code version do. The caller holds pin.mu.
+func (pin *codePin) findEdits(at *attempt) (modules []string, isEdited bool) {
+	modules = pin.editedModules(at)
+	return modules, modules != nil || !sweeps.SameCode(at.codeVersionIn(at.task.WorkDir), pin.sources.Version)
 }
 
 // computedImport matches Python code that chooses a module at run time, so that any module of the project may be part of the program.
@@ -81,7 +83,12 @@ func isOtherModule(f sweeps.SourceFile) bool {
 	return f.Role == sweeps.FileOfProject && !f.Omitted && filepath.Ext(f.Path) == ".py"
 }
 
-// editedModules returns those of such files that have been edited, if the program may import them. The caller holds pin.mu.
+// covers reports whether a file is pinned. The caller holds pin.mu.
+func (pin *codePin) covers(f sweeps.SourceFile) bool {
+	return f.Role == sweeps.FileOfVersion || (pin.hasComputedImport && isOtherModule(f))
+}
+
+// editedModules returns the modules outside the code version that have been edited, if the program may import them. The caller holds pin.mu.
 func (pin *codePin) editedModules(at *attempt) (edited []string) {
 	dir := at.task.WorkDir
 	if pin.checkedSources != pin.sources.ID {
@@ -117,11 +124,12 @@ func (at *attempt) findKeptCode() *keptCode {
 	if isNewCommand {
 		pin.lastRenewal = renewal
 	}
-	if !pin.isEditedIn(at) {
+	modules, isEdited := pin.findEdits(at)
+	if !isEdited {
 		return nil
 	}
 
-	kept := &keptCode{edited: pin.editedModules(at), hasAllModules: pin.hasComputedImport, alwaysWritten: pin.alwaysWritten}
+	kept := &keptCode{edited: modules, alwaysWritten: pin.alwaysWritten}
 	for _, f := range pin.sources.Files {
 		if f.Role == sweeps.FileOfVersion && code.DigestOf(filepath.Join(dir, f.Path)) != f.Digest {
 			kept.edited = append(kept.edited, f.Path)
@@ -176,6 +184,7 @@ func (at *attempt) copyPinnedCode(pin *codePin, kept *keptCode) error {
 		pin.sources, pin.hasText = &sources, true
 	}
 	kept.sources = pin.sources
+	kept.files = slices.DeleteFunc(slices.Clone(pin.sources.Files), func(f sweeps.SourceFile) bool { return !pin.covers(f) || f.Omitted })
 	project, err := filepath.EvalSymlinks(at.program.dir)
 	if err != nil {
 		return err
@@ -184,7 +193,7 @@ func (at *attempt) copyPinnedCode(pin *codePin, kept *keptCode) error {
 	name := "pinned-" + chunk.Digest(fmt.Appendf(nil, "%s %s %v", at.start.Ref.Sweep, pin.sources.ID, m.From))[:16]
 	isReady := func(dir string) bool { return canEnterDir(filepath.Join(dir, "tree")) }
 	dir, _, err := at.agent.cache.ensure(at, name, isReady, func() {}, func(_ context.Context, dir string) error {
-		return writePinnedTree(dir, m, kept.files())
+		return writePinnedTree(dir, m, kept.files)
 	})
 	if err != nil {
 		return err
@@ -196,7 +205,7 @@ func (at *attempt) copyPinnedCode(pin *codePin, kept *keptCode) error {
 		kept.version = pin.sources.Version
 	}
 	lacksText := slices.ContainsFunc(kept.edited, func(name string) bool {
-		return !slices.ContainsFunc(kept.files(), func(f sweeps.SourceFile) bool { return f.Path == name })
+		return !slices.ContainsFunc(kept.files, func(f sweeps.SourceFile) bool { return f.Path == name })
 	})
 	if lacksText || !sweeps.SameCode(kept.version, pin.sources.Version) {
 		return errors.New("swath stores no text of files that are binary, ignored by git, or outside the project")
@@ -242,8 +251,7 @@ func (at *attempt) recordCodeWrites(began time.Time) {
 	defer pin.mu.Unlock()
 	written := map[string]bool{} // a new map, because attempts keep the earlier one
 	for _, f := range pin.sources.Files {
-		isPinned := f.Role == sweeps.FileOfVersion || (pin.hasComputedImport && isOtherModule(f))
-		if isPinned && (pin.alwaysWritten == nil || pin.alwaysWritten[f.Path]) && isWrittenSince(filepath.Join(at.program.dir, f.Path), began) {
+		if pin.covers(f) && (pin.alwaysWritten == nil || pin.alwaysWritten[f.Path]) && isWrittenSince(filepath.Join(at.program.dir, f.Path), began) {
 			written[f.Path] = true
 		}
 	}
