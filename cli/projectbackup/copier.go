@@ -109,7 +109,7 @@ func (c *copier) copy(ctx context.Context, f file) (isCopied bool, err error) {
 	from, to := pathIn(c.root, f.Path), f.copyPath(c.dir)
 	target, isLarge := sharedFile{from, f.Version}, f.Version.Size > c.limit/100
 	if isLarge { // a link in the project may lead to a destination; for small files, looking costs more than a second copy
-		target.path = resolveLinks(from)
+		target.path = fileio.ResolveLinks(from)
 	}
 	if other := cmp.Or(c.shared[sharedFile{from, f.Version}], c.shared[target]); other != "" && placeFile(os.Link, other, to) == nil {
 		return true, nil

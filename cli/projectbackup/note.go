@@ -82,7 +82,7 @@ func (f file) isPreferredTo(other file) bool {
 func (m *manifest) restoreCommand(dir string, f file) string {
 	original := pathIn(m.Root, f.Path)
 	if !fileio.IsFile(original) { // cp does not write through a link whose target is deleted
-		original = resolveLinks(original)
+		original = fileio.ResolveLinks(original)
 	}
 	command := shell.Quote("cp", "-p", f.copyPath(dir), original)
 	if !fileio.IsDir(filepath.Dir(original)) {
@@ -99,24 +99,4 @@ func writeScript(path string, commands []string) error {
 		return nil
 	}
 	return fileio.Replace(path, []byte(text))
-}
-
-// resolveLinks returns where a path leads, even if that place does not exist.
-func resolveLinks(path string) string {
-	if resolved, err := filepath.EvalSymlinks(path); err == nil {
-		return resolved
-	}
-	if path == filepath.Dir(path) {
-		return path
-	}
-	dir := resolveLinks(filepath.Dir(path))
-	target, err := os.Readlink(path)
-	switch {
-	case err != nil:
-		return filepath.Join(dir, filepath.Base(path))
-	case filepath.IsAbs(target):
-		return target
-	default:
-		return filepath.Join(dir, target)
-	}
 }

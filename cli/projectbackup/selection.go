@@ -43,7 +43,7 @@ func (p Project) root() string {
 // containsUserHome reports whether a directory is the user's home directory, or is above it.
 func containsUserHome(dir string) bool {
 	userHome, err := os.UserHomeDir()
-	return err == nil && fileio.Contains(resolveLinks(dir), resolveLinks(userHome))
+	return err == nil && fileio.Contains(fileio.ResolveLinks(dir), fileio.ResolveLinks(userHome))
 }
 
 // Gaps describes what a backup lacks. Its paths are relative to the project, unless they lie outside.

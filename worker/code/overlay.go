@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"swath/internal/fileio"
 )
 
 //go:embed sitecustomize.py
@@ -29,7 +31,7 @@ func (o Overlay) Create(files []OverlaidFile) error {
 		if info, err := os.Stat(f.Path); err == nil {
 			modified = fmt.Sprint(info.ModTime().UnixNano())
 		}
-		list = fmt.Appendf(list, "%s\x00%s\x00%s\x00", realPath(f.Path), f.Copy, modified)
+		list = fmt.Appendf(list, "%s\x00%s\x00%s\x00", fileio.ResolveLinks(f.Path), f.Copy, modified)
 	}
 	return errors.Join(
 		os.MkdirAll(o.Dir, 0o755),
@@ -51,16 +53,5 @@ func (o Overlay) hasRecord(list, path string) bool {
 	if path == "" {
 		return len(paths) > 0
 	}
-	return strings.Contains("\x00"+string(paths), "\x00"+realPath(path)+"\x00")
-}
-
-// realPath resolves the links in a path, whose last element may be missing.
-func realPath(path string) string {
-	if resolved, err := filepath.EvalSymlinks(path); err == nil {
-		return resolved
-	}
-	if dir, err := filepath.EvalSymlinks(filepath.Dir(path)); err == nil {
-		return filepath.Join(dir, filepath.Base(path))
-	}
-	return path
+	return strings.Contains("\x00"+string(paths), "\x00"+fileio.ResolveLinks(path)+"\x00")
 }
