@@ -40,8 +40,13 @@ func (p *flakyProject) runTrial(beforeExit string) wire.Exited {
 	m := shellTrial(p.trials, "")
 	p.trials++
 	m.RetriesCrashes, m.Sweep.WorkDir = p.retriesCrashes, p.dir
+	// The worker reads the code version just after the start, so the project must not vanish before that.
+	started := filepath.Join(p.t.TempDir(), "started")
+	beforeExit = "until [ -e " + started + " ]; do sleep 0.01; done; " + beforeExit
 	m.Sweep.Source = []byte("method: grid\nparameters: {lr: {value: 0.1}}\ncommand: [sh, train.sh]\nenv: {BEFORE_EXIT: '" + beforeExit + "'}\n")
 	p.c.start(m)
+	p.c.until("the trial to run or end", func() bool { _, hasEnded := p.c.exits[m.Ref]; return hasEnded || p.c.started[m.Ref] > 0 })
+	p.must(os.WriteFile(started, nil, 0o644))
 	p.c.ended(m.Ref)
 	return p.c.report(m.Ref)
 }
