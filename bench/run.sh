@@ -184,6 +184,7 @@ section_outside() {
 	outside "${two[@]}" --workers 8 --methods nsga2 optuna-tpe bayes
 	outside --tasks lcbench/{167152,167200}/cost,size --methods random nsga2 optuna-tpe bayes
 	outside --tasks "${lcbench[@]/%//curves}" --budget 10 --methods bayes{,-stop,-guard} asha:3 optuna-tpe-{median,hyperband,halving}
+	show python3 bench/search/outside/widen.py --tasks lcbench/{126026,126029,146212,167083,167104,167149,167161,167181,167184,167185,167190,167201}
 	show python3 bench/search/outside/recorded.py grids --families llm finetune vision patience --methods grid-stop grid-guard optuna-tpe-median
 	show python3 bench/search/outside/recorded.py grids --families llm finetune vision patience --methods grid-guard --slots 8 --spread 0.5 --seeds 200
 	show python3 bench/search/outside/recorded.py searches --families finetune --methods bayes bayes-guard optuna-tpe-median

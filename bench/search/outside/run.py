@@ -54,8 +54,8 @@ class Server:
 class Swath:
     """A search with one of METHODS."""
 
-    def __init__(self, server: Server, task: Task, method: str, seed: int, **keys: Any) -> None:
-        """Start the search, with further keys of its sweep file."""
+    def __init__(self, server: Server, task: Task, method: str, seed: int, *, continues: bool = False, **keys: Any) -> None:
+        """Start the search, or continue the server's last one, with further keys of its sweep file."""
         self.server = server
         parameters = {p.name: self._declare(p) for p in task.space}
         sweep = {"program": "train.py", "seed": seed, "parameters": parameters, **METHODS[method], **keys}
@@ -64,7 +64,7 @@ class Swath:
         goals = [{"name": name, "goal": "minimize"} for name in task.goals]
         sweep |= {"metrics": goals} if len(goals) > 1 else {"metric": goals[0]}
         sweep["constraints"] = [f"metrics.{name} <= {most}" for name, most in task.limits.items()]
-        server.call(sweep=json.dumps(sweep))
+        server.call(sweep=json.dumps(sweep), continues=continues)
 
     @staticmethod
     def _declare(p: Parameter) -> dict[str, Any]:
