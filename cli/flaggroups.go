@@ -11,7 +11,7 @@ import (
 var (
 	// commonFlags are listed first, in this order.
 	commonFlags = []string{
-		"set", "name", "run-cap", "best", "seeds", "failed", "join", "on", "launch", "listen", "image", "max", "slots", "gpus",
+		"maximize", "minimize", "set", "name", "run-cap", "best", "seeds", "failed", "join", "on", "launch", "listen", "image", "max", "slots", "gpus",
 		"where", "sort", "limit", "columns", "group-by", "agg", "metric", "x", "y", "out", "format", "json",
 	}
 	// flagTopics are the groups for the flags that few users need.

@@ -95,7 +95,7 @@ func TestHelpGroupsFlags(t *testing.T) {
 		got = append(got, m[1]+m[2])
 	}
 	text := strings.Join(got, " ")
-	if !regexp.MustCompile(`^--set --name --run-cap --listen --slots --gpus .* Resource flags --cpus .* Storage flags .* Network flags --http .* Global flags$`).MatchString(text) {
+	if !regexp.MustCompile(`^--maximize --minimize --set --name --run-cap --listen --slots --gpus .* Resource flags --cpus .* Storage flags .* Network flags --http .* Global flags$`).MatchString(text) {
 		t.Errorf("the flags of run are %s", text)
 	}
 	known := map[string]bool{}

@@ -59,6 +59,8 @@ type Edit struct {
 	Preview bool
 	// Resumes says that the editor resumes the sweep next, so that the effects need not say how.
 	Resumes bool
+	// StartsSearch says that the sweep has ended, and that its limits count from this edit on. The editor reopens a cancelled sweep.
+	StartsSearch bool
 	// Code describes the program, if that has changed since the submission. Trials that begin from now on run it.
 	Code Code
 	// Text is the source text of Code.

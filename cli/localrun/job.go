@@ -31,14 +31,13 @@ type Job struct {
 	Choose func(context.Context, *home.Client) (Target, error)
 	// Begin submits the sweep, or makes trials of it run again. After that, gpuNote describes the GPUs that trials use.
 	// Begin reports whether there are trials to wait for.
-	Begin         func(ctx context.Context, cl *home.Client, t Target, gpuNote func() (text string, isWarning bool)) (hasTrials bool, err error)
-	AsJSON        bool
-	Strict        bool            // see progress.Options
-	WholeFile     bool            // the job runs the trials of the file, and not only some that the user chose
-	firstOwnTrial int64           // see progress.Options
-	target        *Target         // set once the job has begun
-	dashboardURL  string          // the address of the sweep's dashboard page, for JSON events
-	workerReady   <-chan struct{} // see progress.Options
+	Begin        func(ctx context.Context, cl *home.Client, t Target, gpuNote func() (text string, isWarning bool)) (hasTrials bool, err error)
+	AsJSON       bool
+	Strict       bool            // see progress.Options
+	WholeFile    bool            // the job runs the trials of the file, and not only some that the user chose
+	target       *Target         // set once the job has begun
+	dashboardURL string          // the address of the sweep's dashboard page, for JSON events
+	workerReady  <-chan struct{} // see progress.Options
 }
 
 // AddFlags adds the flags of commands that may run trials on this machine.
@@ -313,7 +312,7 @@ func (a *Runner) followToEnd(ctx context.Context, cl *home.Client, j *Job) error
 	isLongLived := a.Config.IsLongLivedCoordinator(cl)
 	err := a.progress.Follow(ctx, cl, string(j.target.ID), j.File, progress.Options{
 		AsJSON: j.AsJSON, Strict: j.Strict, DashboardURL: j.dashboardURL, ExitOnPause: true, WorkerReady: j.workerReady, Reconnects: cl.OverSSH(),
-		RunsSweep: true, StopsSweep: !isLongLived, FirstOwnTrial: j.firstOwnTrial,
+		RunsSweep: true, StopsSweep: !isLongLived, FirstOwnTrial: j.target.firstOwnTrial,
 	})
 	isDetached := isLongLived && (errors.Is(err, app.ErrInterrupted) || console.IsBrokenPipe(err))
 	switch {
@@ -432,9 +431,9 @@ func (a *Runner) applyAndRun(ctx context.Context, sweep string, asJSON, addsTria
 		firstOwnTrial = st.Next
 	}
 	return a.RunJob(ctx, &Job{
-		File: f, AsJSON: asJSON, firstOwnTrial: firstOwnTrial,
+		File: f, AsJSON: asJSON,
 		Choose: func(context.Context, *home.Client) (Target, error) {
-			return Target{ID: st.ID, Name: st.Name, Resumed: true}, nil
+			return Target{ID: st.ID, Name: st.Name, Resumed: true, firstOwnTrial: firstOwnTrial}, nil
 		},
 		Begin: func(ctx context.Context, cl *home.Client, _ Target, _ func() (string, bool)) (bool, error) {
 			st, err := request(ctx, cl)

@@ -69,13 +69,13 @@ func TestRunResumesASweepOnlyIfItsResultsStillApply(t *testing.T) {
 	} {
 		f, sw := project(t, c.source)
 		c.change(sw)
-		if target, why, err := checkResumable(t.Context(), nil, f, sw, Request{Name: "s"}); err != nil || target.Resumed != c.resumes {
+		if target, why, err := checkResumable(t.Context(), nil, f, &sweeps.SweepStatus{Sweep: sw}, Request{Name: "s"}, false); err != nil || target.Resumed != c.resumes {
 			t.Errorf("%s: resumed is %v (%q, %v)", c.name, target.Resumed, why.text, err)
 		}
 	}
 	f, sw := project(t, gridFile)
 	sw.Source = []byte("[")
-	if _, _, err := checkResumable(t.Context(), nil, f, sw, Request{Name: "s"}); err == nil {
+	if _, _, err := checkResumable(t.Context(), nil, f, &sweeps.SweepStatus{Sweep: sw}, Request{Name: "s"}, false); err == nil {
 		t.Error("an unfinished sweep with an unreadable file was ignored")
 	}
 }

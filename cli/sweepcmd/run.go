@@ -24,6 +24,7 @@ type runOptions struct {
 	hasFrom bool // --from was given
 	locate  bool
 	hasName bool // --name was given
+	isCall  bool // --call was given
 }
 
 func (a *commands) runCommand() *cobra.Command {
@@ -37,12 +38,14 @@ instead of a sweep file, propose a sweep file for its options, and run it if you
 
 After --, write the command that already trains, and say with --vary what to try. Lists such as
 width=64,128 make a grid, and a range such as lr=1e-5..1e-2 makes a Bayesian search. swath saves the
-sweep file, and runs it. The same line runs that file again, with your edits.
+sweep file, and runs it. The same line runs that file again, with your edits. --maximize or --minimize
+names the objective; without one, swath chooses it from what the script prints.
 
 Repeat the command to resume an interrupted sweep, to retry failed trials, or to continue with a
-higher --run-cap or --time-limit. If all trials have finished, or the search space or the script has
-changed, this starts a new sweep under the next free name. While a sweep runs, swath status, results
-and logs work in other terminals.
+higher --run-cap or --time-limit. With other ranges, values or objectives, a sweep that has ended
+continues, and repeats no trial. If nothing has changed, or if the script or a constant has, this starts
+a new sweep under the next free name. While a sweep runs, swath status, results and logs work in other
+terminals.
 
 With --from, train the configuration of one trial again, from the beginning, as for a final model on
 all data. The run is a sweep of its own, named NAME-final, which has no objective and keeps its model.
@@ -54,7 +57,7 @@ Trials run on this machine, unless swath up or swath coordinator has started a c
 workers then get your code and data, and Ctrl-C leaves the sweep running. The same holds after a
 login over SSH, where --home selects this machine.`,
 		Example: `  swath run sweep.yaml
-  swath run --vary lr=1e-5..1e-2 --vary width=64,128 -- python train.py
+  swath run --maximize val_acc --vary lr=1e-5..1e-2 --vary width=64,128 -- python train.py
   swath run train.py                                     propose a sweep for a script
   swath run sweep.yaml --set epochs=5
   swath run sweep.yaml --from sweep.yaml/best --set full=true
@@ -72,7 +75,7 @@ login over SSH, where --home selects this machine.`,
 				return a.PrintJSON(where)
 			}
 			opt.hasName, opt.hasSet = cmd.Flags().Changed("name"), cmd.Flags().Changed("set")
-			opt.hasFrom = cmd.Flags().Changed("from")
+			opt.hasFrom, opt.isCall = cmd.Flags().Changed("from"), cmd.Flags().Changed("call")
 			opt.strict, _ = cmd.Flags().GetBool("strict") // the flag exists
 			file, err := a.files.SweepFileOfArgs(cmd, args, &opt.file)
 			if err != nil {
@@ -113,7 +116,7 @@ func (a *commands) run(ctx context.Context, file string, opt runOptions) error {
 			return err
 		}
 	}
-	request := localrun.Request{Name: name, HasName: opt.hasName, HasOverrides: opt.hasSet, Reuse: reuse, IsFinalModel: opt.hasFrom}
+	request := localrun.Request{Name: name, HasName: opt.hasName, HasOverrides: opt.hasSet, Reuse: reuse, IsFinalModel: opt.hasFrom, IsCall: opt.isCall}
 	if err := a.local.PreferUnfinishedLocalSweep(ctx, request, f); err != nil {
 		return err
 	}
@@ -143,7 +146,7 @@ func (a *commands) run(ctx context.Context, file string, opt runOptions) error {
 	remote := cmp.Or(a.Config.Coordinator, a.Config.TokenLoginAddress())
 	trainsHere := !home.InUse(a.Config.Home) || home.ServedByRun(a.Config.Home) // otherwise, the home's coordinator gets the sweep
 	if remote != "" && !a.Config.HomeFirst && trainsHere {
-		a.Note("note: swath run trains on this machine, not at the coordinator %s\nhint: to use its workers, run `swath submit` with the same file", remote)
+		a.Note("note: swath run trains on this machine, not at the coordinator %s\nhint: to use its workers, run `swath submit` with the same arguments", remote)
 	}
 	return a.local.RunJob(ctx, job)
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"swath/internal/shell"
+	"swath/sweeps"
 	"swath/sweeps/spec"
 )
 
@@ -211,7 +212,7 @@ func TestALineKeepsTheListOfItsSweepIfTheArgumentsAreEqual(t *testing.T) {
 		if spec.Differences(before.Source, f.Source) == nil {
 			t.Errorf("%s still has the list %s", c.line, c.stored)
 		}
-		if differences := spec.Differences(before.Source, f.AsVersionOf(before.Spec).Source); (differences == nil) != c.isKept {
+		if differences := spec.Differences(before.Source, f.AsVersionOf(&sweeps.Sweep{}, before.Spec).Source); (differences == nil) != c.isKept {
 			t.Errorf("%s differs from %s in %v", c.line, c.stored, differences)
 		}
 	}

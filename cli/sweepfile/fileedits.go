@@ -34,7 +34,7 @@ func PathOf(sw *sweeps.Sweep) string {
 // WarnOfEdits warns if the user has edited a sweep's file, and the sweep is about to continue without these edits.
 func (a *Loader) WarnOfEdits(cl *home.Client, st *sweeps.SweepStatus) {
 	path := PathOf(st.Sweep)
-	if path == "" || !isSubmittedByUser(cl, st) {
+	if path == "" || !IsSubmittedByUser(cl, st) {
 		return
 	}
 	keys := editedKeys(st.Sweep, path)
@@ -65,7 +65,7 @@ func editedKeys(sw *sweeps.Sweep, path string) (keys []string) {
 	}
 	if before, err := spec.ParseSweep(sw); err == nil && r.Spec != nil {
 		r.WorkDir = sw.WorkDir
-		source = r.AsVersionOf(before).Source
+		source = r.AsVersionOf(sw, before).Source
 	}
 	isVersion := func(v sweeps.Version) bool { return len(spec.Differences(v.Source, source)) == 0 }
 	if len(sw.Written) == 0 && slices.ContainsFunc(sw.Versions, isVersion) {

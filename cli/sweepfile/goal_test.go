@@ -20,7 +20,7 @@ func TestBegunSweepsKeepTheirGoal(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		f := (&File{Path: "s.yaml", Source: directed, sourceWithoutGoal: []byte(written), Spec: s, Plan: plan}).AsVersionOf(begun)
+		f := (&File{Path: "s.yaml", Source: directed, sourceWithoutGoal: []byte(written), Spec: s, Plan: plan}).AsVersionOf(&sweeps.Sweep{}, begun)
 		if f.Spec.Objective.Goal != want || string(f.Source) != source {
 			t.Errorf("a sweep to %s val_accuracy goes on to %s it, with the file\n%s", want, f.Spec.Objective.Goal, f.Source)
 		}

@@ -15,7 +15,7 @@ import (
 
 // WasSubmittedAs reports whether this user started a sweep from this file, which may have changed since.
 func (f *File) WasSubmittedAs(cl *home.Client, st *sweeps.SweepStatus) bool {
-	return isSubmittedByUser(cl, st) && fileio.SameFile(PathOf(st.Sweep), f.Path)
+	return IsSubmittedByUser(cl, st) && fileio.SameFile(PathOf(st.Sweep), f.Path)
 }
 
 // NoteLocalTrials says how to copy the trials that the file has in this machine's home to the coordinator. name is the file's sweep there.

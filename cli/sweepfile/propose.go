@@ -33,7 +33,9 @@ func isProgram(file string, text []byte) bool {
 
 // proposeSweepFile prints a sweep file for a program. If it is to run, and the user agrees, the file is written, and its name returned. What the program
 // needs is asked first. typed is the command that runs the program; nil if the user has named only the program.
-func (a *Loader) proposeSweepFile(ctx context.Context, program string, typed *typedCommand, set []string) (file string, source []byte, err error) {
+func (a *Loader) proposeSweepFile(ctx context.Context, program string, typed *typedCommand, opt Options) (file string, source []byte, err error) {
+	set := opt.set
+	file, name := unusedSweepFile(program)
 	dir, err := os.Getwd()
 	if err != nil {
 		return "", nil, fmt.Errorf("working directory: %w", err)
@@ -43,7 +45,7 @@ func (a *Loader) proposeSweepFile(ctx context.Context, program string, typed *ty
 		task, words = taskOfLine(dir, typed.words), typed.words
 	}
 	script := code.MacroValues(dir, task).Program
-	draft := spec.Draft{Program: filepath.ToSlash(program), Assignments: set, Result: script.UnnamedMetric()}
+	draft := spec.Draft{Name: name, Program: filepath.ToSlash(program), Assignments: set, Result: script.UnnamedMetric()}
 	configFiles := code.ConfigCandidates(dir, &sweeps.Task{Command: slices.Concat(words, set)}, nil, false)
 	draft.Options, draft.Config = script.TunableOptions(configFiles, code.ConfigReader(dir, task, nil))
 	if slices.ContainsFunc(set, configfile.IsConfigFile) && !strings.Contains(strings.Join(set, " "), draft.Config) {
@@ -74,15 +76,16 @@ func (a *Loader) proposeSweepFile(ctx context.Context, program string, typed *ty
 		draft.Assignments = append(draft.Assignments, missing[0]+"="+value)
 		source, missing = draft.SweepFile()
 	}
-	a.addOutputs(ctx, &draft, source, dir, typed)
+	earlier := a.findEarlierWork(ctx, dir, task)
+	a.addOutputs(&draft, source, dir, typed, earlier.outputs)
 	source, missing = draft.SweepFile()
+	source = a.withChosenObjective(source, earlier, opt)
 	if unknown := script.ImportedClasses(); len(unknown) > 0 && slices.Contains(missing, spec.NothingToVary) {
 		a.Warn("%s takes options from %s, which no installed package defines\nhint: activate the program's environment, and repeat the command",
 			program, strings.Join(unknown, ", "))
 	}
 
 	// Print the proposal.
-	file = unusedFileName(fileStem(program), ".yaml")
 	if a.JSON {
 		err = a.PrintJSON(map[string]string{"event": "proposed", "file": file, "source": string(source)})
 	} else {
@@ -149,6 +152,16 @@ func withValuesOfLine(options []command.Declaration, line *command.Invocation) (
 // fileStem returns the name of a program's sweep file, without a number or an extension.
 func fileStem(program string) string {
 	return strings.TrimSuffix(filepath.Base(program), filepath.Ext(program))
+}
+
+// unusedSweepFile returns the path of a program's next sweep file. If that has a number, name is the one that its sweeps share with the first file's,
+// so that they are numbered in one sequence.
+func unusedSweepFile(program string) (file, name string) {
+	stem := fileStem(program)
+	if file = unusedFileName(stem, ".yaml"); file != stem+".yaml" {
+		name = sweeps.SanitizeName(stem)
+	}
+	return file, name
 }
 
 // modeFor returns the mode of a sweep file that swath saves: with a secret, only its owner may read it.

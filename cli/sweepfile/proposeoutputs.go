@@ -1,14 +1,11 @@
 package sweepfile
 
 import (
-	"context"
 	"errors"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
-	"swath/cli/home"
 	"swath/internal/fileio"
 	"swath/sweeps"
 	"swath/sweeps/command"
@@ -17,8 +14,9 @@ import (
 	"swath/worker/outputpaths"
 )
 
-// addOutputs makes a draft give each trial its own outputs. source is the draft's file so far. typed is its command line, and may be nil.
-func (a *Loader) addOutputs(ctx context.Context, draft *spec.Draft, source []byte, dir string, typed *typedCommand) {
+// addOutputs makes a draft give each trial its own outputs. source is the draft's file so far. typed is its command line, and earlier the
+// script's last sweep with outputs; both may be nil.
+func (a *Loader) addOutputs(draft *spec.Draft, source []byte, dir string, typed *typedCommand, earlier *outputpaths.Project) {
 	task, trials := &sweeps.Task{Program: draft.Program, Command: []string{draft.Program}}, []sweeps.Params(nil)
 	if typed != nil {
 		task = taskOfLine(dir, typed.words)
@@ -29,7 +27,7 @@ func (a *Loader) addOutputs(ctx context.Context, draft *spec.Draft, source []byt
 	if command.RunsContainerEngine(task.Command) { // the container would not see the view
 		return
 	}
-	proposal := outputpaths.Open(dir, code.RepositoryOf(dir), task, trials...).Propose(a.findEarlierOutputs(ctx, dir, task))
+	proposal := outputpaths.Open(dir, code.RepositoryOf(dir), task, trials...).Propose(earlier)
 	draft.Outputs = spec.DraftOutputs{Entries: proposal.Entries, Guess: proposal.Guess, OnRequest: proposal.OnRequest}
 	for _, s := range proposal.Outside {
 		if moveOutput(draft, typed, s, code.MacroValues(dir, task).Program) {
@@ -71,42 +69,6 @@ func moveOutput(draft *spec.Draft, typed *typedCommand, s command.PathSetting, p
 	}
 	draft.Assignments = append(draft.Assignments, s.Name+"="+private)
 	return true
-}
-
-// findEarlierOutputs describes the latest sweep of a task's script in a directory whose trials have stored their models under outputs. It returns
-// nil if there is none, or if the sweeps cannot be read.
-func (a *Loader) findEarlierOutputs(ctx context.Context, dir string, task *sweeps.Task) *outputpaths.Project {
-	connect := a.Config.ConnectToHome
-	if a.Config.SSHLoginAddress() != "" {
-		connect = a.Config.Connect
-	}
-	cl, err := connect(ctx, home.ToRead)
-	if cl == nil || err != nil {
-		return nil
-	}
-	defer cl.Close()
-	script := func(t *sweeps.Task) string {
-		return filepath.Clean(command.MainScript(code.CommandWords(dir, t)).Name)
-	}
-	list, _ := cl.Sweeps(ctx) // the latest is first
-	list = slices.DeleteFunc(list, func(st *sweeps.SweepStatus) bool { return st.Counts.Finished == 0 || !SameDirectory(st.WorkDir, dir) })
-	const maxSweeps = 50
-	for _, listed := range list[:min(len(list), maxSweeps)] {
-		st, err := cl.Sweep(ctx, string(listed.ID)) // a list has no sweep files
-		if err != nil {
-			continue
-		}
-		f, err := ParseRecorded(st)
-		if err != nil || len(f.Spec.Outputs) == 0 || script(f.Spec.Task()) != script(task) {
-			continue
-		}
-		hasMissedFiles := slices.ContainsFunc([]sweeps.WarningKind{sweeps.WarnNotPrivate, sweeps.WarnHiddenInput, sweeps.WarnShared}, st.AllWarnings.Has)
-		if stored, _ := cl.Checkpoints(ctx, string(st.ID), ""); len(stored) > 0 && !hasMissedFiles {
-			project := outputpaths.Open(dir, code.RepositoryOf(dir), f.Spec.Task(), f.firstParams()...)
-			return &project
-		}
-	}
-	return nil
 }
 
 // firstParams returns the parameters of the first trials.

@@ -66,6 +66,7 @@ func (r *resolution) applyFlags(opt Options) (err error) {
 		}
 		r.quoted.MarkRewrittenLines(before, spec.Lines(r.Source), "--set "+strings.Join(opt.set, " --set "))
 	}
+	r.Source = spec.WithObjectives(r.Source, opt.objectives)
 	if opt.program != "" {
 		r.Source = spec.WithProgram(r.Source, opt.program)
 	}

@@ -56,18 +56,26 @@ func (a *Loader) allWorkersUseHome(ctx context.Context, cl *home.Client) bool {
 
 // unsentInputs returns the local paths that trials read, and that neither the uploaded snapshot nor `data` has.
 func (f *File) unsentInputs() (paths []string) {
-	if t, ok := builtin.Lookup(f.Spec.Trainer); ok {
-		paths = f.imageDirs(t)
-	} else if f.uploadedTree.Root != "" && f.savedFunctionDir() == "" {
-		project := outputpaths.Open(f.WorkDir, code.RepositoryOf(f.WorkDir), f.Spec.Task(), f.firstParams()...)
-		paths = slices.DeleteFunc(project.NamedInputs(), func(name string) bool { return !f.uploadedTree.Omits(name) })
+	hasSnapshot := f.uploadedTree.Root != "" && f.savedFunctionDir() == ""
+	if f.Spec.Trainer != "" || hasSnapshot {
+		paths = slices.DeleteFunc(f.namedInputs(), func(name string) bool {
+			return filepath.IsAbs(name) || (f.Spec.Trainer == "" && !f.uploadedTree.Omits(name))
+		})
 	}
 	return slices.DeleteFunc(withoutNestedPaths(paths), func(name string) bool {
 		return slices.ContainsFunc(f.Spec.Data, func(listed string) bool { return isInPath(name, listed) })
 	})
 }
 
-// imageDirs returns the image directories of a built-in trainer's trials that `data` could send.
+// namedInputs returns the paths that trials seem to read, apart from those under `data`.
+func (f *File) namedInputs() []string {
+	if t, ok := builtin.Lookup(f.Spec.Trainer); ok {
+		return f.imageDirs(t)
+	}
+	return outputpaths.Open(f.WorkDir, code.RepositoryOf(f.WorkDir), f.Spec.Task(), f.firstParams()...).NamedInputs()
+}
+
+// imageDirs returns the image directories of a built-in trainer's trials.
 func (f *File) imageDirs(t builtin.Trainer) (dirs []string) {
 	var names []string
 	for _, p := range f.firstPlanned(maxCheckedTrials) {
@@ -81,9 +89,9 @@ func (f *File) imageDirs(t builtin.Trainer) (dirs []string) {
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
 		dir := data.ImageDirPath(name)
-		local := filepath.Join(f.WorkDir, dir)
+		local := f.projectPath(dir)
 		isBesideFile := fileio.IsDir(filepath.Join(filepath.Dir(f.Path), dir)) // once `data` lists it, chooseWorkDir finds it
-		if !filepath.IsAbs(dir) && (fileio.IsDir(local) || isBesideFile) && !fileio.Contains(local, f.WorkDir) {
+		if (fileio.IsDir(local) || isBesideFile) && !fileio.Contains(local, f.WorkDir) {
 			dirs = append(dirs, path.Clean(filepath.ToSlash(dir)))
 		}
 	}

@@ -19,6 +19,7 @@ const NothingToVary = "what to vary"
 
 // Draft describes a program that gets its first sweep file.
 type Draft struct {
+	Name        string // empty for that of the file
 	Program     string
 	Command     string // the line that runs the program, which then replaces it in the file; mostly empty
 	Comment     string // the file's first line, if it has a command
@@ -138,6 +139,9 @@ func (f Draft) writeProgram(b *strings.Builder, method Method) {
 		fmt.Fprintf(b, "%s\ncommand: %s\nmethod: %s\n", f.Comment, YAMLString(f.Command), method)
 	} else {
 		fmt.Fprintf(b, "program: %s\nmethod: %s\n", YAMLString(f.Program), method)
+	}
+	if f.Name != "" {
+		fmt.Fprintf(b, "name: %s\n", YAMLString(f.Name))
 	}
 }
 

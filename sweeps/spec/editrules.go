@@ -21,8 +21,12 @@ type Change struct {
 	NewSweepReason string
 	// ChangesTrials says that the versions may differ in the trials that they have, and in their number.
 	ChangesTrials bool
-	// CorrectedMetrics are the metrics that replace an objective without values. The sweep can take the change only if its finished trials
-	// have values of them, or their output does. ClassifyEdit cannot read that, so the coordinator checks it.
+	// ChangesSpace and ChangesObjective say that the configurations, or what ranks them, differ.
+	ChangesSpace, ChangesObjective bool
+	// ChangesOnlySearch says that one of these does, that no constant is new, that the other differences are settings, and that an edit can apply them.
+	ChangesOnlySearch bool
+	// CorrectedMetrics are the metrics that replace an objective without values, or one that has guided a search. The sweep can take
+	// the change only if its finished trials have values of them, or their output does. ClassifyEdit cannot read that, so the coordinator checks it.
 	CorrectedMetrics []string
 }
 
@@ -68,6 +72,7 @@ func ClassifyEdit(sw *sweeps.Sweep, before, after *Spec, trials TrialScan) Chang
 		affectsTarget := affectsRanking && (before.Target != nil || after.Target != nil)
 		changesTrials := key == "run_cap" || key == "patience" || changesPoints || affectsTarget
 		c.ChangesTrials = c.ChangesTrials || changesTrials
+		c.ChangesSpace = c.ChangesSpace || (changesPoints && !addsSeedsToGrid)
 
 		hasFixedStart := after.DefineByRun || (after.Method != Grid && !after.Method.IsAdaptive())
 		refusal := ""
@@ -84,13 +89,20 @@ func ClassifyEdit(sw *sweeps.Sweep, before, after *Spec, trials TrialScan) Chang
 		case changesTrials && after.Continue != "":
 			refusal = "the sweep's trials continue each other"
 		case key == "metric" && before.Objective != after.Objective, (key == "metric" || key == "metrics") && !before.sameSelectionMetrics(after):
-			refusal = before.describeObjectiveUse(sw.Counts.Finished)
-			if sw.Counts.Finished > 0 && trials != nil && before.objectiveHasNoValue(trials) {
-				c.ChangesTrials = c.ChangesTrials || refusal != "" // the search may have ended because it had no trial to promote
-				c.CorrectedMetrics = slices.DeleteFunc(after.objectiveInputs(), func(name string) bool {
-					return slices.Contains(before.objectiveInputs(), name) || after.IsMeasured(name)
-				})
+			c.ChangesObjective = true
+			use := before.describeObjectiveUse(sw.Counts.Finished)
+			hasNoValue := sw.Counts.Finished > 0 && trials != nil && before.ObjectiveHasNoValue(trials)
+			switch {
+			case hasNoValue:
+				c.ChangesTrials = c.ChangesTrials || use != "" // the search may have ended because it had no trial to promote
+				c.CorrectedMetrics = after.objectiveInputsAddedTo(before)
 				refusal = after.describeSpentBudget(sw)
+			case use == "":
+			case before.mayHavePrunedOrPromoted(sw, trials):
+				refusal = use
+			default: // the trials are complete, whatever chose them
+				c.CorrectedMetrics = after.objectiveInputsAddedTo(before)
+				reasons = append(reasons, fmt.Sprintf("%s, and %s", key, use))
 			}
 		}
 		if refusal == "" {
@@ -113,8 +125,43 @@ func ClassifyEdit(sw *sweeps.Sweep, before, after *Spec, trials TrialScan) Chang
 		reasons = slices.Insert(reasons, 0, strings.Join(newSweepKeys, ", ")+", which changes the trials")
 	}
 	c.NewSweepReason = strings.Join(reasons, "; and in ")
+	hasEditOnlyKey := slices.ContainsFunc(c.Keys, func(key string) bool { return keyNamed(key).edit == editOnly })
+	c.ChangesOnlySearch = (c.ChangesSpace || c.ChangesObjective) && c.Errors == nil && !hasEditOnlyKey && after.hasOnlyConstantsOf(before)
 	sortByPosition(c.Errors)
 	return c
+}
+
+// hasOnlyConstantsOf reports whether an earlier version of the file has each constant, with the same value.
+func (s *Spec) hasOnlyConstantsOf(before *Spec) bool {
+	return !slices.ContainsFunc(s.Space.params, func(p *param) bool {
+		isSame := func(q *param) bool {
+			return q.name() == p.name() && q.dist == Constant && equalValues(q.values[0], p.values[0])
+		}
+		return p.dist == Constant && p.zipMembers == nil && !slices.ContainsFunc(before.Space.params, isSame)
+	})
+}
+
+// objectiveInputsAddedTo returns the metrics that the script must provide for the objectives, unlike for those of an earlier version.
+func (s *Spec) objectiveInputsAddedTo(before *Spec) []string {
+	return slices.DeleteFunc(s.objectiveInputs(), func(name string) bool {
+		return slices.Contains(before.objectiveInputs(), name) || s.IsMeasured(name)
+	})
+}
+
+// mayHavePrunedOrPromoted reports whether the objective has decided for how long trials train, or may be doing so now.
+func (s *Spec) mayHavePrunedOrPromoted(sw *sweeps.Sweep, trials TrialScan) bool {
+	if s.EarlyTerminate == nil || s.Method.Promotes() {
+		return s.Method.Promotes()
+	}
+	if sw.Counts.Running > 0 || trials == nil {
+		return true
+	}
+	hasPruned := false
+	err := trials(func(t *sweeps.Trial) bool {
+		hasPruned = t.Outcome.Class == sweeps.ClassStopped
+		return !hasPruned
+	})
+	return hasPruned || err != nil
 }
 
 const editRemedy = "revert the change, or run the file as a new sweep"
@@ -135,7 +182,7 @@ func (c *Change) RefuseCorrection(after *Spec, missing []string) {
 	}
 	refusal := "reading the finished trials again finds no value of " + strings.Join(missing, " or ")
 	c.Errors = append(c.Errors, after.editError(key, refusal))
-	c.NewSweepReason = newSweepReason(key, refusal)
+	c.NewSweepReason, c.ChangesOnlySearch = newSweepReason(key, refusal), false
 }
 
 // configurationPartOfKey returns what a top-level key says about the points of the sweep: constraints other than metric constraints, which
@@ -168,16 +215,16 @@ func (s *Spec) sameSelectionMetrics(after *Spec) bool {
 	return slices.Equal(s.ParetoObjectives(), after.ParetoObjectives()) && maps.Equal(s.metricExpressions(used...), after.metricExpressions(used...))
 }
 
-// describeObjectiveUse says what has used the sweep's objective, so that another one would contradict its decisions. It is empty if
-// nothing has. Both a search and early stopping need finished trials, and a trial that was stopped early is finished.
+// describeObjectiveUse says what has used the sweep's objective. It is empty if nothing has.
+// Both a search and early stopping need finished trials, and a trial that was stopped early is finished.
 func (s *Spec) describeObjectiveUse(finished int64) string {
 	switch {
 	case finished == 0, s.AwaitsObjective():
 		return ""
-	case s.Method.IsAdaptive():
-		return fmt.Sprintf("method %s has used it to choose trials", s.Method)
 	case s.EarlyTerminate != nil:
 		return "early_terminate has used it to compare trials"
+	case s.Method.IsAdaptive():
+		return fmt.Sprintf("method %s has used it to choose trials", s.Method)
 	}
 	return ""
 }

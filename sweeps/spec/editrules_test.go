@@ -2,6 +2,7 @@ package spec
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -63,14 +64,14 @@ func TestClassifyEdit(t *testing.T) {
 		{grid, "a:", "b:", 0, "", "parameters" + trials},
 		{grid, "values: [1, 2]}", "value: 1}\n  b: {values: [1, 2]}", 1, "", "parameters" + trials},
 
-		// A goal may change unless something has used it.
+		// An objective may change unless it has pruned or promoted trials.
 		{bayes, "loss", "loss, goal: maximize", 1, "", ""},
-		{bayes, "loss", "loss, goal: maximize", 2, "sweep.yaml:2:1: metric cannot change, because method bayes has used it to choose trials" + remedy,
-			"metric, which cannot change, because method bayes has used it to choose trials"},
+		{bayes, "loss", "loss, goal: maximize", 2, "", "metric, and method bayes has used it to choose trials"},
 		{bayes, "loss", "loss, target: 0.1", 1, "", ""},
-		{strings.Replace(front, "nsga2", "bayes", 1), "program", "metric: {name: loss, goal: minimize}\nprogram", 2, "sweep.yaml:3:1: metric cannot change",
-			"metric, which cannot change, because method bayes has used it to choose trials"},
-		{front, "size, goal: minimize", "size, goal: maximize", 2, "sweep.yaml:2:1: metrics cannot change, because method nsga2 has used it to choose trials", "metrics, which cannot change, because method nsga2 has used it to choose trials"},
+		{strings.Replace(front, "nsga2", "bayes", 1), "program", "metric: {name: loss, goal: minimize}\nprogram", 2, "", "metric, and method bayes has used it to choose trials"},
+		{front, "size, goal: minimize", "size, goal: maximize", 2, "", "metrics, and method nsga2 has used it to choose trials"},
+		{asha, "loss", "loss, goal: maximize", 2, "sweep.yaml:3:1: metric cannot change, because method asha has used it to choose trials" + remedy,
+			"metric, which cannot change, because method asha has used it to choose trials"},
 		{grid + "early_terminate: {type: median}\n", "loss", "loss, goal: maximize", 2, "sweep.yaml:2:1: metric cannot change, because early_terminate has used it to compare trials",
 			"metric, which cannot change, because early_terminate has used it to compare trials"},
 		{grid + "early_terminate: {type: median}\n", "[1, 2]}", "[1, 2, 3]}\nsetup: make", 1, "", "parameters" + trials},
@@ -109,7 +110,7 @@ func TestAChangedExpressionIsAChangedMetric(t *testing.T) {
 			before, after := mustRead(t, file+method).spec, mustRead(t, strings.Replace(file, expression, expression+" + 1", 1)+method).spec
 			for finished := range int64(2) {
 				c := ClassifyEdit(&sweeps.Sweep{DispatchedTrials: 1, Counts: sweeps.Counts{Finished: finished}}, before, after, nil)
-				if want := i < used && finished > 0; (c.NewSweepReason != "") != want || (len(c.Errors) > 0) != want {
+				if want := i < used && finished > 0; (c.NewSweepReason != "") != want || (len(c.Errors) > 0) != (want && method != bayes) {
 					t.Errorf("%swith %d finished trials, a change of %s gives %q and %v", method, finished, expression, c.NewSweepReason, c.Errors)
 				}
 			}
@@ -126,13 +127,13 @@ func TestAMetricWithoutValuesCanBeCorrected(t *testing.T) {
 		"method: nsga2\nmetrics: [{name: size, goal: minimize}, {name: lss, goal: minimize}]\n",
 	} {
 		before, after := mustRead(t, common+file).spec, mustRead(t, common+strings.Replace(file, "lss", "loss", 1)).spec
-		for reported, wantRefusal := range map[string]bool{"loss": false, "lss": true} {
+		for reported, isUsed := range map[string]bool{"loss": false, "lss": true} {
 			c := ClassifyEdit(sw, before, after, func(visit func(*sweeps.Trial) bool) error {
 				visit(&sweeps.Trial{Metrics: map[string]sweeps.Summary{reported: {Count: 1}, "size": {Count: 1}}})
 				return nil
 			})
-			if (c.Errors != nil) != wantRefusal {
-				t.Errorf("%swith values of %s: the errors are %v, want a refusal: %v", file, reported, c.Errors, wantRefusal)
+			if c.Errors != nil || (c.NewSweepReason != "") != isUsed || !slices.Equal(c.CorrectedMetrics, []string{"loss"}) {
+				t.Errorf("%swith values of %s: the change is %+v", file, reported, c)
 			}
 		}
 	}
@@ -167,6 +168,58 @@ func TestACorrectionNeedsHalfOfTheBudget(t *testing.T) {
 		}
 		if got := fmt.Sprint(change.CorrectedMetrics); got != "[loss]" {
 			t.Errorf("%q: rereading must find %s, want loss", c.keys, got)
+		}
+	}
+}
+
+func TestAnObjectiveThatHasPrunedCannotChange(t *testing.T) {
+	const file = "method: bayes\nprogram: t.py\nearly_terminate: {type: median}\nmetric: {name: loss, goal: minimize}\nparameters: {w: {min: 0.1, max: 1.0}}\n"
+	before, after := mustRead(t, file).spec, mustRead(t, strings.Replace(file, "loss", "error", 1)).spec
+	for _, c := range []struct {
+		class     sweeps.Class
+		running   int64
+		isRefused bool
+	}{{sweeps.ClassOK, 0, false}, {sweeps.ClassStopped, 0, true}, {sweeps.ClassOK, 1, true}} {
+		sw := &sweeps.Sweep{DispatchedTrials: 2, Counts: sweeps.Counts{Finished: 1, Running: c.running}}
+		change := ClassifyEdit(sw, before, after, func(visit func(*sweeps.Trial) bool) error {
+			visit(&sweeps.Trial{Outcome: sweeps.Outcome{Class: c.class}, Metrics: map[string]sweeps.Summary{"loss": {Count: 1}}})
+			return nil
+		})
+		if (change.Errors != nil) != c.isRefused || change.ChangesOnlySearch == c.isRefused {
+			t.Errorf("%+v: the change is %+v", c, change)
+		}
+	}
+}
+
+func TestHasConfiguration(t *testing.T) {
+	const (
+		grid   = "method: grid\n"
+		search = "method: bayes\nmetric: {name: loss, goal: minimize}\n"
+	)
+	type params = sweeps.Params
+	for _, c := range []struct {
+		file            string
+		inside, outside params
+	}{
+		{grid + "parameters: {a: {values: [1, 2]}}\nrepeat: 2", params{"a": int64(2)}, params{"a": int64(3)}},
+		{grid + "parameters: {a: {values: [1, 2]}, seed: {value: 0}}", params{"a": int64(2), "seed": int64(0)}, params{"a": int64(2), "seed": int64(1)}},
+		{grid + "parameters: {a: {values: [1, 2]}, epochs: {value: 30}}", params{"a": int64(1), "epochs": int64(30)}, params{"a": int64(1), "epochs": int64(1)}},
+		{grid + "parameters: {a: {values: [1, 2]}, b: {values: [x, y]}}", params{"a": int64(1), "b": "y"}, params{"a": int64(1)}},
+		{grid + "parameters: {a: {values: [1, 2]}, b: {expr: a * 2}}", params{"a": int64(1), "b": int64(2)}, params{"a": int64(1), "b": int64(3)}},
+		{grid + "parameters: {a: {values: [1, 2]}}\nconstraints: [a < 2]", params{"a": int64(1)}, params{"a": int64(2)}},
+		{grid + "parameters: {a: {values: [1, 2]}}\ninclude: [{a: 5}]", params{"a": int64(5)}, params{"a": int64(4)}},
+		{search + "parameters: {lr: {min: 0.001, max: 0.1}}\nbaseline: {lr: 0.5}", params{"lr": 0.5}, params{"lr": 0.2}},
+		{search + "parameters: {lr: {min: 0.001, max: 0.1, distribution: log_uniform_values}}", params{"lr": 0.001}, params{"lr": 0.0009}},
+		{search + "parameters: {n: {min: 100, max: 10000, distribution: q_log_uniform_values, q: 1}}", params{"n": int64(10000)}, params{"n": int64(10001)}},
+		{search + "parameters: {n: {min: 100, max: 10000, distribution: q_log_uniform_values, q: 1}}", params{"n": int64(100)}, params{"n": int64(99)}},
+		{search + "parameters: {x: {distribution: normal, mu: 0, sigma: 1}}", params{"x": -3.5}, params{"x": "high"}},
+	} {
+		_, plan, err := Read([]byte("program: t.py\n"+c.file+"\n"), "sweep.yaml")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !plan.HasConfiguration(c.inside) || plan.HasConfiguration(c.outside) {
+			t.Errorf("%s\nwant it to have %v, and not %v", c.file, c.inside, c.outside)
 		}
 	}
 }

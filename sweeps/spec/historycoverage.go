@@ -2,6 +2,7 @@ package spec
 
 import (
 	"fmt"
+	"slices"
 
 	"swath/sweeps"
 )
@@ -14,6 +15,23 @@ type HistoryCoverage struct {
 
 // IsMostlyUnusable reports whether the search cannot use most of the trials.
 func (h HistoryCoverage) IsMostlyUnusable() bool { return 2*h.UsableTrials < h.FinishedTrials }
+
+// HasConfiguration reports whether the file could run a trial with these parameters, apart from the seeds of repeat.
+func (p *Plan) HasConfiguration(params sweeps.Params) bool {
+	plans := append([]*Plan{p}, p.subplans...)
+	if p.spec.IsBaseline(params) {
+		if q, err := p.spec.baselinePlan(); err == nil { // the decoder has checked it
+			plans = append(plans, q)
+		}
+	}
+	return slices.ContainsFunc(plans, func(q *Plan) bool {
+		axes, space := q.spec.Space.searchAxes()
+		point, isInside := q.pointOf(axes, space, params)
+		isExcluded := q.searchHistory(axes, space, nil, noBlock).IsExcluded
+		differs := slices.ContainsFunc(q.differingParameters(params), func(name string) bool { return name != seedParameter || q.spec.Repeat == 0 })
+		return isInside && !differs && (isExcluded == nil || !isExcluded(point))
+	})
+}
 
 // HistoryCoverage checks which trials of another sweep, or of an earlier version of the file, lie in the search space and have a result.
 func (p *Plan) HistoryCoverage(trials []*sweeps.Trial) (h HistoryCoverage) {

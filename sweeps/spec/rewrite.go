@@ -45,7 +45,7 @@ func WithRunCap(source []byte, trials uint64) []byte {
 }
 
 // WithObjective returns a sweep file with another objective. What else the file says under metric stays, except
-// the rules of another metric.
+// the rules and the target of another metric.
 func WithObjective(source []byte, o sweeps.Objective) []byte {
 	if HasEmptyMetricKey(source) && topLevelValues(source)["metrics"] == nil { // all metrics are recorded so far, and stay so
 		source = withTopLevelKey(source, "metrics", "all")
@@ -55,11 +55,7 @@ func WithObjective(source []byte, o sweeps.Objective) []byte {
 		metric = flowStyleCopy(nil)
 	}
 	if !slices.ContainsFunc(metric.Content, func(n *yaml.Node) bool { return n.Value == o.Name }) { // the rules describe the previous objective
-		for i := len(metric.Content) - 2; i >= 0; i -= 2 {
-			if slices.Contains(objectiveRuleKeys, metric.Content[i].Value) {
-				metric.Content = slices.Delete(metric.Content, i, i+2)
-			}
-		}
+		deleteEntries(metric, append([]string{"target"}, objectiveRuleKeys...)...)
 	}
 	setEntry(metric, "name", &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: o.Name})
 	setEntry(metric, "goal", &yaml.Node{Kind: yaml.ScalarNode, Value: string(o.Goal)})
@@ -142,6 +138,15 @@ func withTopLevelKey(source []byte, key, value string) []byte {
 		}
 	}
 	return []byte(text + "\n" + newLine + "\n")
+}
+
+// withoutTopLevelKey returns a file without a key. All other lines keep their numbers.
+func withoutTopLevelKey(source []byte, key string) []byte {
+	emptied := string(withTopLevelKey(source, key, ""))
+	if inner, isFlow := strings.CutSuffix(emptied, ", "+key+": }\n"); isFlow {
+		return []byte(inner + "}\n")
+	}
+	return []byte(strings.Replace("\n"+emptied+"\n", "\n"+key+": \n", "\n\n", 1)[1:])
 }
 
 // withoutOverriddenEntry removes the earlier of a key's two entries from a file that is one flow mapping. It keeps the line breaks.

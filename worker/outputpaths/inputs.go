@@ -24,8 +24,8 @@ var (
 	logName = lazyregexp.New(`(?i)(?:^|[_.-])log(?:s|ging)?(?:$|[_.-]|dir|file|path)`)
 )
 
-// NamedInputs returns the existing paths that the command, its config or the script names, and that the script does not seem to write. They
-// are relative to the working directory, with slashes.
+// NamedInputs returns the existing paths that the command, its config or the script names, and that the script does not seem to write. Those
+// that are not named absolutely are relative to the working directory, with slashes.
 func (p Project) NamedInputs() (names []string) {
 	source := comment().ReplaceAllString(p.source, "")
 	writes := strings.Join(writingLine().FindAllString(source, -1), "\n")
@@ -76,8 +76,12 @@ func (p Project) NamedInputs() (names []string) {
 		isRelative := !filepath.IsAbs(text) && !strings.HasPrefix(text, "~")
 		isOwnModel := HasModelName(text) && slices.ContainsFunc(written, func(dir string) bool { return dir != p.Dir && fileio.Contains(dir, path) })
 		isWritten := isOwnModel || slices.Contains(written, path) || p.Outputs.Covers(p.name(path))
-		if isRelative && !isWritten && fileio.Exists(path) && !fileio.Contains(path, p.Dir) {
+		switch {
+		case isWritten || !fileio.Exists(path) || fileio.Contains(path, p.Dir):
+		case isRelative:
 			names = append(names, p.name(path))
+		default:
+			names = append(names, path)
 		}
 	}
 	slices.Sort(names)

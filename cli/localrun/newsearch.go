@@ -1,0 +1,133 @@
+package localrun
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/cli/sweepfile"
+	"swath/internal/plural"
+	"swath/proto/wire"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// This file continues a sweep whose file has other ranges, values or objectives, so that its trials are not trained again.
+
+// newSearch is how a sweep continues.
+type newSearch struct {
+	target Target
+	file   *sweepfile.File
+}
+
+// planNewSearch returns how the sweep of t continues with a file that changes only its search. If it must not, it returns nil, and the reason
+// unless that is obvious. f is the file as a version of the sweep.
+func planNewSearch(ctx context.Context, cl *home.Client, f *sweepfile.File, st *sweeps.SweepStatus, t Target) (_ *newSearch, obstacle string, err error) {
+	isInterrupted := !t.ended && cl.Offline
+	mayChange := t.ended || (isInterrupted && !t.change.ChangesSpace) // the interrupted trials may be outside the new space
+	if !mayChange || st.Counts.Finished == 0 || !sweepfile.IsSubmittedByUser(cl, st) {
+		return nil, "", nil
+	}
+	// Compatibility: needed for protocol 1.
+	if protocol, err := cl.CoordinatorProtocol(ctx); err != nil || protocol < wire.Protocol {
+		return nil, "", err
+	}
+	if obstacle = cmp.Or(describeEarlyEnd(f.Spec, st, t), describeOtherInputs(ctx, cl, f, st)); obstacle != "" {
+		return nil, obstacle, nil
+	}
+	var trials []*sweeps.Trial
+	if err := cl.Trials(ctx, string(st.ID), func(t *sweeps.Trial) bool { trials = append(trials, t); return true }); err != nil {
+		return nil, "", err
+	}
+	if obstacle = describeWinnerOutside(ctx, cl, f, t, trials); obstacle != "" {
+		return nil, obstacle, nil
+	}
+
+	t.Resumed = true
+	if !t.ended { // it has the rest of its trials and time
+		return &newSearch{t, f}, "", nil
+	}
+	t.startsSearch = true
+	for _, trial := range trials {
+		// A grid skips the configurations that it has had, but a new sweep would have their results.
+		lacksResult := trial.State != sweeps.TrialFinished && !trial.IsDiscarded()
+		if lacksResult && f.Spec.Method == spec.Grid && f.Plan.HasConfiguration(trial.Params) {
+			t.unfinishedTrials = append(t.unfinishedTrials, trial.Index)
+		}
+	}
+	if st.Counts.Failed > 0 && t.unfinishedTrials == nil {
+		t.firstOwnTrial = st.Next
+	}
+	return &newSearch{t, f.WithRunCapAfter(st.DispatchedTrials - st.TrialsBeforeSearch)}, "", nil
+}
+
+// describeEarlyEnd says why a sweep would not get the trials of a new one; "" if it would.
+func describeEarlyEnd(file *spec.Spec, st *sweeps.SweepStatus, t Target) string {
+	switch {
+	case file.Method == spec.Hyperband, file.Method == spec.PBT:
+		return fmt.Sprintf("method %s has a fixed schedule", file.Method)
+	case file.Patience > 0 && t.ended:
+		return "its earlier trials would count for `patience`"
+	case st.TargetReached && !t.change.ChangesObjective:
+		return "it has reached its target"
+	}
+	return ""
+}
+
+// describeOtherInputs says why the results of new trials may not be comparable with a sweep's; "" if nothing suggests that.
+func describeOtherInputs(ctx context.Context, cl *home.Client, f *sweepfile.File, st *sweeps.SweepStatus) string {
+	if change := f.DescribeCodeOrDataChange(ctx, cl, st.Sweep); change != "" {
+		return "it " + change
+	}
+	if st.AllWarnings.MixedResultsError(st.Name) != nil {
+		return "its results are mixed"
+	}
+	return f.DescribeUncomparableInputs(ctx, cl, st.Sweep)
+}
+
+// describeWinnerOutside names a trial that the file does not have, and that could win; "" for none. With another objective, or without one
+// winner, that is any finished trial.
+func describeWinnerOutside(ctx context.Context, cl *home.Client, f *sweepfile.File, t Target, trials []*sweeps.Trial) string {
+	isOutside := func(trial *sweeps.Trial) bool {
+		return trial.State == sweeps.TrialFinished && !f.Plan.HasConfiguration(trial.Params)
+	}
+	if best, err := cl.FindTrials(ctx, string(t.ID)+"/best"); err == nil && !t.change.ChangesObjective {
+		winner := best[0]
+		parent := slices.IndexFunc(trials, func(trial *sweeps.Trial) bool { return trial.Index == winner.Origin.Parent })
+		if winner.Origin.Kind == sweeps.OriginRepeated && parent >= 0 { // the file need not list an added seed
+			winner = trials[parent]
+		}
+		if isOutside(winner) {
+			return fmt.Sprintf("its winner, trial %d, is outside the new search space", best[0].Index)
+		}
+		return ""
+	}
+	i := slices.IndexFunc(trials, func(trial *sweeps.Trial) bool { return trial.Origin.Kind == "" && isOutside(trial) })
+	if i < 0 {
+		return ""
+	}
+	return fmt.Sprintf("its trial %d could win, and is outside the search space", trials[i].Index)
+}
+
+// beginNewSearch runs the trials that the edit has given to an ended sweep.
+func (a *Runner) beginNewSearch(ctx context.Context, cl *home.Client, f *sweepfile.File, t Target, st *sweeps.SweepStatus) error {
+	a.Note("%s continues after its %s, with the changes to %s; after a change of data or packages, start afresh with --name",
+		t.Name, console.TrialCount(st.TrialsBeforeSearch), t.describeChangedKeys())
+	if err := a.resendChangedFiles(ctx, cl, f, t, st); err != nil {
+		return err
+	}
+	st, _, err := cl.Rerun(ctx, string(t.ID), sweeps.Rerun{Indices: t.unfinishedTrials, Unstarted: true})
+	if err != nil || st.State.Terminal() {
+		return err
+	}
+	_, err = cl.Resume(ctx, string(t.ID))
+	return err
+}
+
+// describeChangedKeys lists the keys in which the file differs from the sweep, except those that differ with every new search.
+func (t Target) describeChangedKeys() string {
+	return plural.List(slices.DeleteFunc(slices.Clone(t.change.Keys), func(key string) bool { return key == "name" || key == "run_cap" }))
+}

@@ -1,0 +1,63 @@
+package sweepfile
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"swath/cli/home"
+	"swath/internal/fileio"
+	"swath/sweeps"
+)
+
+// DescribeUncomparableInputs says which other script, config or unlisted data may give new trials other results than a sweep's; "" for none.
+// [File.DescribeCodeOrDataChange] covers the code version and the key data.
+func (f *File) DescribeUncomparableInputs(ctx context.Context, cl *home.Client, sw *sweeps.Sweep) string {
+	record, _ := cl.SourceText(ctx, sw.ID) // a sweep need not have one
+	differences, err := cl.CompareCode(ctx, sw.ID, f.sourceText(record))
+	if err != nil {
+		return "its code cannot be compared"
+	}
+	if record.ID != "" && len(differences) > 0 {
+		return differences[0].Problem
+	}
+	// No record describes unlisted data. What changed while the trials ran is probably their cache, or their download.
+	since := cmp.Or(sw.Ended, sw.Created)
+	for _, name := range withoutNestedPaths(f.namedInputs()) {
+		isRecorded := slices.ContainsFunc(record.Files, func(file sweeps.SourceFile) bool { return file.Path == name && file.Role != sweeps.FileOfSnapshot })
+		if !isRecorded && hasChangedSince(f.projectPath(name), since) {
+			return name + " has changed"
+		}
+	}
+	return ""
+}
+
+// maxInspectedFiles bounds the wait for a large dataset. Adding or removing a deeper file still changes its directory.
+const maxInspectedFiles = 20_000
+
+// hasChangedSince reports whether a path was replaced after a time, or one of its least deeply nested files was written.
+func hasChangedSince(root string, since time.Time) bool {
+	if changed, err := fileio.ChangeTime(root); err != nil || changed.After(since) {
+		return true
+	}
+	queue := []string{root}
+	for i := 0; i < min(len(queue), maxInspectedFiles); i++ {
+		info, err := os.Stat(queue[i])
+		if err != nil {
+			continue // such as a dangling link
+		}
+		if info.ModTime().After(since) && (info.IsDir() || info.Mode().IsRegular()) {
+			return true
+		}
+		if info.IsDir() && len(queue) < maxInspectedFiles {
+			entries, _ := os.ReadDir(queue[i]) // trials cannot read it either
+			for _, e := range entries {
+				queue = append(queue, filepath.Join(queue[i], e.Name()))
+			}
+		}
+	}
+	return false
+}
