@@ -70,7 +70,7 @@ const ColumnsErrorPrefix = "--columns: "
 // ParseColumns parses names and expressions as --columns takes them, separated by commas. A * stands for all columns that csv has.
 func ParseColumns(s string, fields Fields) ([]Column, error) {
 	var columns []Column
-	for _, name := range splitNames(s) {
+	for _, name := range SplitNames(s) {
 		if name == "*" {
 			columns = append(columns, AllColumns(fields)...)
 			continue
@@ -161,7 +161,7 @@ func WithAllMetrics(columns []Column, fields Fields) []Column {
 
 // ColumnsOfSortKeys returns the keys of a --sort as the value of a --columns.
 func ColumnsOfSortKeys(sort string) string {
-	names := splitNames(sort)
+	names := SplitNames(sort)
 	for i, key := range names {
 		names[i] = strings.TrimPrefix(key, "-")
 	}

@@ -45,7 +45,7 @@ type groupKey struct {
 // newGrouping resolves the names in a question about groups.
 func newGrouping(q Question, a *Answer) (*grouping, error) {
 	g := &grouping{}
-	for _, name := range splitNames(q.GroupBy) {
+	for _, name := range SplitNames(q.GroupBy) {
 		f, err := a.Fields.lookup(name)
 		if err != nil {
 			return nil, invalidf("--group-by: %w", err)
@@ -58,7 +58,7 @@ func newGrouping(q Question, a *Answer) (*grouping, error) {
 			a.Hints = append(a.Hints, f.hint)
 		}
 	}
-	asked := splitNames(q.Agg)
+	asked := SplitNames(q.Agg)
 	g.isDefault = len(asked) == 0
 	if g.isDefault {
 		asked = []string{TrialCount}
@@ -206,7 +206,7 @@ func (g *grouping) columnNames() []string {
 // decides, the best first. Then the values that make the groups decide.
 func (g *grouping) parseSortKeys(keys string, a *Answer) error {
 	names := g.columnNames()
-	for _, key := range splitNames(keys) {
+	for _, key := range SplitNames(keys) {
 		name, descending := strings.CutPrefix(key, "-")
 		name = strings.TrimSpace(name)
 		if strings.Contains(name, "(") {

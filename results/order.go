@@ -21,7 +21,7 @@ type sortKey struct {
 // first. The names are the same as for columns and filters, and a key may be an expression.
 func ParseOrder(s string, fields Fields) (Order, error) {
 	var o Order
-	for _, key := range splitNames(s) {
+	for _, key := range SplitNames(s) {
 		name, descending := strings.CutPrefix(key, "-")
 		f, err := fields.resolveExpression(strings.TrimSpace(name))
 		if descending && f.operands != nil && isTopLevelSumOrDifference(name) {
@@ -82,9 +82,9 @@ func (c Cursor) isFailedOrCancelled() bool {
 	return state == sweeps.TrialFailed || state == sweeps.TrialCancelled
 }
 
-// splitNames splits at commas outside brackets, so params["a,b"] and loss.at(5, epoch) are one name each. It
+// SplitNames splits at commas outside brackets, so params["a,b"] and loss.at(5, epoch) are one name each. It
 // drops empty names.
-func splitNames(s string) []string {
+func SplitNames(s string) []string {
 	var names []string
 	add := func(name string) {
 		name = strings.TrimSpace(name)

@@ -58,7 +58,7 @@ func TestOrder(t *testing.T) {
 }
 
 func TestSplitNames(t *testing.T) {
-	got := splitNames(` a, params["b,c"] ,,metrics['d,e'],f"g,h`)
+	got := SplitNames(` a, params["b,c"] ,,metrics['d,e'],f"g,h`)
 	want := []string{"a", `params["b,c"]`, `metrics['d,e']`, `f"g`, "h"}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)

@@ -13,7 +13,7 @@ const maxPivotColumns = 1000
 
 // GroupByWithPivot returns the GroupBy for a question whose answer Pivot can turn: the pivot comes last.
 func GroupByWithPivot(groupBy, pivot string) string {
-	names := slices.DeleteFunc(splitNames(groupBy), func(name string) bool { return name == pivot })
+	names := slices.DeleteFunc(SplitNames(groupBy), func(name string) bool { return name == pivot })
 	return strings.Join(append(names, pivot), ",")
 }
 

@@ -95,6 +95,11 @@ func (a *commands) buildFigure(ctx context.Context, cl *home.Client, st *sweeps.
 		}
 		return chosen
 	}
+	noteOmittedTrials := func(shown ...string) {
+		if _, note := results.LatestTrials(d.File, d.Rows, shown...); note != "" && opt.out == "" { // a terminal shows no caption
+			a.Note("note: %s.", note)
+		}
+	}
 	scatter := func() (figures.Figure, error) {
 		if len(unused) == 2 && len(by) == 0 && d.CanColorBy(unused[0]) { // the figure shows both, and names suit colors better than an axis
 			slices.SortStableFunc(unused, func(a, b string) int { return cmp.Compare(d.NonNumericValueCount(a), d.NonNumericValueCount(b)) })
@@ -110,6 +115,7 @@ func (a *commands) buildFigure(ctx context.Context, cl *home.Client, st *sweeps.
 		if len(by) > 0 {
 			colorBy = by[0]
 		}
+		noteOmittedTrials(x, colorBy)
 		return d.Scatter(x, colorBy), nil
 	}
 
@@ -122,6 +128,7 @@ func (a *commands) buildFigure(ctx context.Context, cl *home.Client, st *sweeps.
 		if y == "" {
 			return figures.Figure{}, fmt.Errorf("%w: a heat map needs two parameters that differ between the trials of sweep %q\nhint: choose them with --x and --y", sweeps.ErrInvalid, st.Name)
 		}
+		noteOmittedTrials(x, y)
 		return d.HeatMap(x, y), nil
 	case "configurations":
 		if len(by) == 0 && len(d.VaryingParams()) == 0 {

@@ -132,9 +132,6 @@ func (a *commands) printResults(ctx context.Context, names []string, opt results
 	if err != nil {
 		return err
 	}
-	if len(set.Sweeps) == 1 {
-		a.query.WarnIfFromOtherDirectory(ctx, cl, set.Sweeps[0])
-	}
 
 	width, out := console.SanitizingWriter(a.Stdout)
 	a.printQueryWarnings(ctx, cl, set)
@@ -199,6 +196,12 @@ func (a *commands) queryGroups(ctx context.Context, cl *home.Client, set *query.
 			q.Agg = "mean(best[" + strconv.Quote(o) + "])"
 		}
 	}
+	constants := q.ConstantsToGroupBy(set.Files...)
+	if constants != nil {
+		q.GroupBy += "," + strings.Join(constants, ",")
+		q.GroupBy = results.GroupByWithPivot(q.GroupBy, strings.TrimSpace(opt.pivot))
+		q.Limit = 0 // the first groups may not differ in them
+	}
 	if opt.agg == "" && len(set.Sweeps) == 1 {
 		q.Limit = 0 // the summary may change the order
 	}
@@ -206,6 +209,9 @@ func (a *commands) queryGroups(ctx context.Context, cl *home.Client, set *query.
 	groups, hints, err := cl.QueryGroups(ctx, set.Question(q, ""))
 	if err != nil {
 		return groups, err
+	}
+	if differing := results.DropUniformKeys(&groups, constants); differing != nil {
+		hints = append(hints, "the groups are also split by "+strings.Join(differing, ", ")+", which an edit has changed")
 	}
 
 	hasUserAggregates := opt.agg != ""

@@ -9,6 +9,8 @@ import (
 
 	"swath/internal/plural"
 	"swath/results"
+	"swath/sweeps"
+	"swath/sweeps/spec"
 )
 
 // Effect describes what a parameter does to the objective.
@@ -38,6 +40,7 @@ type Effect struct {
 	allLevelsEqual   bool   // all levels gave the same result
 	winnerLevel      string // the level of the best configuration, if it contradicts the average
 	basis            string // what the interval is based on, unless that is repeated seeds
+	constants        string // the values of changed constants for which it holds
 	onlyInBestValues bool   // the last values of the trials do not show the difference
 	// The level Better has configurationCount configurations, of which infeasibleCount violate a metric constraint.
 	infeasibleCount, configurationCount int
@@ -67,20 +70,24 @@ func sampleInTrialOrder(all []*Configuration) []*Configuration {
 
 // estimateEffects estimates the effect of each parameter, the largest first, and lists the parameters about which the trials show nothing.
 func (c *Conclusion) estimateEffects(winner *Configuration) {
-	tried := sampleInTrialOrder(c.Configurations)
+	latest, constants := spec.SelectLatest(c.file.ChangedConstants, c.Configurations, func(s *Configuration) sweeps.Params { return s.Params })
+	tried := sampleInTrialOrder(latest)
 	list := slices.DeleteFunc(slices.Clone(tried), func(s *Configuration) bool {
 		return s.Count == 0 || s.hasSurvivorBias || c.isBaselineWithScriptDefaults(s)
 	})
 	var factors []*Factor
 	comparisons := 0
 	for _, name := range slices.Sorted(slices.Values(c.VaryingParams)) {
+		if constants != "" && slices.Contains(c.file.ChangedConstants.Names, name) {
+			continue
+		}
 		f := c.newFactor(name, list, false)
 		factors = append(factors, f)
 		comparisons += len(f.Labels) * (len(f.Labels) - 1) / 2
 	}
 	c.Adaptive = c.Adaptive || c.looksAdaptive(factors, tried)
 	for _, f := range factors {
-		e := Effect{Parameter: f.Name, Difference: NullFloat(math.NaN()), CI: NullFloat(math.NaN()), Levels: []Level{}}
+		e := Effect{Parameter: f.Name, Difference: NullFloat(math.NaN()), CI: NullFloat(math.NaN()), Levels: []Level{}, constants: constants}
 		for i, label := range f.Labels {
 			level := Level{Label: label, Best: f.bestAtLevel(i).Mean, Count: len(f.levels[i])}
 			means := make([]float64, level.Count)
@@ -191,6 +198,9 @@ func (c *Conclusion) effectSentence(e *Effect) string {
 	better := "better"
 	if e.PartName != "" {
 		sentence += " for " + c.Label
+	}
+	if e.constants != "" {
+		sentence += " with " + e.constants
 	}
 	if len(c.Goals) > 0 { // what is better for one objective may be worse for another
 		better += " in " + c.namer.displayName(c.Metric)

@@ -36,7 +36,7 @@ func (c *Conclusion) GroupBy(names []string) *Conclusion {
 	grouped.Parts = nil
 	members := groupBy(c.Configurations, func(s *Configuration) string { return paramValuesKey(s.Params, names...) })
 	others := slices.DeleteFunc(slices.Clone(c.VaryingParams), func(name string) bool { return slices.Contains(names, name) })
-	isInMean, paired := grouped.selectSharedCombinations(members, others)
+	isInMean, paired := grouped.matchWithinEdits(members, names, others)
 	allHaveOneMember, hasRepeatedSeeds := true, false
 	for _, list := range members {
 		group := &Configuration{Params: make(sweeps.Params, len(names)), violation: math.Inf(1), goals: map[string][]float64{}}
@@ -44,7 +44,7 @@ func (c *Conclusion) GroupBy(names []string) *Conclusion {
 			group.Params[name], _ = list[0].Params.Get(name) // null is a missing value
 		}
 		for _, s := range list {
-			group.addMember(s, s.Count > 0 && isInMean(s))
+			group.addMember(s, s.Count > 0 && isInMean[s])
 			hasRepeatedSeeds = hasRepeatedSeeds || (s.Count > 0 && s.noise.freedom > 0)
 		}
 		grouped.Configurations = append(grouped.Configurations, group)
@@ -101,6 +101,24 @@ func (c *Conclusion) compareGroups(groups []*Configuration, names, others []stri
 		}
 	}
 	return onlyAtBest
+}
+
+// matchWithinEdits applies selectSharedCombinations to the groups of each value of the changed constants, so that a test run with a smaller grid
+// removes nothing from the means of the real run. Groups that differ only in these constants are matched with each other.
+func (c *Conclusion) matchWithinEdits(groups [][]*Configuration, names, others []string) (isInMean map[*Configuration]bool, allPaired bool) {
+	constants := c.file.ChangedConstants.Except(others...)
+	if !slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(constants, name) }) {
+		constants = nil
+	}
+	isInMean, allPaired = map[*Configuration]bool{}, true
+	for _, same := range groupBy(groups, func(list []*Configuration) string { return paramValuesKey(list[0].Params, constants...) }) {
+		counts, paired := c.selectSharedCombinations(same, others)
+		allPaired = allPaired && paired
+		for _, s := range slices.Concat(same...) {
+			isInMean[s] = counts(s)
+		}
+	}
+	return isInMean, allPaired
 }
 
 // selectSharedCombinations selects the configurations on which groups are compared. paired is true if all groups then have the same combinations of the

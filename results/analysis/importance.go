@@ -35,7 +35,8 @@ type Importances struct {
 	// Parts divides ExplainedShare among single parameters and pairs, the largest first. It omits shares below 1%.
 	Parts []Importance
 
-	optima map[string][]any // for each parameter, posterior draws of its best value
+	latestNote string           // see [results.LatestTrials]
+	optima     map[string][]any // for each parameter, posterior draws of its best value
 }
 
 // Importance is a share of the objective's variance, with its 95% credible interval. Low is 0 if the trials do not prove an effect.
@@ -74,6 +75,9 @@ func (l Importances) Describe(metric string) string {
 		if n <= maxIndices && l.Unit == "trial" {
 			text += fmt.Sprintf(" (the filter `index not in %s` selects the rest)", list)
 		}
+	}
+	if l.latestNote != "" {
+		text += ". " + l.latestNote
 	}
 	return text
 }
@@ -132,8 +136,9 @@ func ImportancesFor(metric string, file *spec.Spec, rows []results.Row) Importan
 }
 
 func fitImportances(metric string, file *spec.Spec, rows []results.Row, random *rand.Rand) Importances {
+	rows, latestNote := results.LatestTrials(file, rows)
 	trials, names, unit := importanceSample(metric, file, rows)
-	out := Importances{Trials: len(trials), Unit: unit, DivergedCount: count(trials, func(t trialCost) bool { return math.IsInf(t.cost, 0) })}
+	out := Importances{Trials: len(trials), Unit: unit, latestNote: latestNote, DivergedCount: count(trials, func(t trialCost) bool { return math.IsInf(t.cost, 0) })}
 	if len(trials) < MinImportanceTrials || len(names) == 0 {
 		return out
 	}

@@ -22,6 +22,7 @@ func (d Data) ConfigurationMeans(by []string) Figure {
 		by = d.ParamsByImportance()
 		hasIndex = len(by) > maxLegendParams
 	}
+	by = d.withChangedConstants(by)
 	list := slices.DeleteFunc(d.groupMeans(by...), func(s *analysis.Configuration) bool { return s.Count == 0 })
 	all := len(list)
 	list = list[:min(all, maxConfigurations)]

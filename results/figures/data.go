@@ -187,6 +187,22 @@ func (d Data) conclusion() *analysis.Conclusion {
 	return analysis.Conclude(d.File, d.Rows)
 }
 
+// withChangedConstants adds the constants that an edit has changed to the parameters by which trials are grouped.
+func (d Data) withChangedConstants(by []string) []string {
+	added := slices.DeleteFunc(d.File.ChangedConstants.Except(by...), func(name string) bool { return !slices.Contains(d.VaryingParams(), name) })
+	return slices.Concat(by, added)
+}
+
+// latestTrials returns the data for a figure that has room only for the shown parameters, and the end of its caption; see [results.LatestTrials].
+func (d Data) latestTrials(shown ...string) (latest Data, caption string) {
+	rows, note := results.LatestTrials(d.File, d.Rows, shown...)
+	if note == "" {
+		return d, ""
+	}
+	d.Rows, d.Conclusion = rows, analysis.Conclude(d.File, rows)
+	return d, " " + note + "."
+}
+
 // groupMeans returns the groups of configurations that share the values of parameters, with their means of the metric.
 func (d Data) groupMeans(by ...string) []*analysis.Configuration {
 	answer := d.conclusion()

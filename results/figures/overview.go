@@ -15,6 +15,7 @@ const maxCells = 12 // of a heat map in a direction
 
 // HeatMap shows the mean of the metric for each pair of values of two parameters.
 func (d Data) HeatMap(x, y string) Figure {
+	d, latestCaption := d.latestTrials(x, y)
 	xAxis, column := d.heatMapAxis(x)
 	yAxis, row := d.heatMapAxis(y)
 	h := plot.HeatMap{X: xAxis, Y: yAxis, Label: "mean " + d.Metric, LowerIsBetter: !d.isMaximized()}
@@ -45,7 +46,7 @@ func (d Data) HeatMap(x, y string) Figure {
 		}
 		h.Values = append(h.Values, means)
 	}
-	return Figure{h, fmt.Sprintf("The cells show the mean of the %s, by %s and %s, from %d trials. Darker is better%s%s%s.", d.metricCaption(), x, y, trials, d.divergedCaption(), d.stoppedCaption(), d.meansCaveatCaption(x, y))}
+	return Figure{h, fmt.Sprintf("The cells show the mean of the %s, by %s and %s, from %d trials. Darker is better%s%s%s.", d.metricCaption(), x, y, trials, d.divergedCaption(), d.stoppedCaption(), d.meansCaveatCaption(x, y)) + latestCaption}
 }
 
 // heatMapAxis returns an axis with a name for each value of a parameter. If it has many numbers, there is a name for

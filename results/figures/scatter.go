@@ -16,6 +16,7 @@ import (
 // line joins the means of the trials at each value. by is a second parameter, which is shown by color; empty
 // for none.
 func (d Data) Scatter(x, by string) Figure {
+	d, latestCaption := d.latestTrials(x, by)
 	axis, positionOf := d.paramAxis(x)
 	f := plot.Figure{X: axis, Y: plot.Axis{Label: d.Metric}, Legend: by}
 	groups := []trialGroup{{}}
@@ -119,7 +120,7 @@ func (d Data) Scatter(x, by string) Figure {
 	if d.addBaselineLine(&f) {
 		caption += ". The dashed line is the baseline"
 	}
-	return Figure{f, caption + "."}
+	return Figure{f, caption + "." + latestCaption}
 }
 
 // TrialScatter shows the metric against a parameter, with a dot for each trial, whether it finished or not. lacking counts the

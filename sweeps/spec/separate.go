@@ -9,8 +9,9 @@ import (
 	"swath/sweeps"
 )
 
-// ParseWithSeparate is like [ParseSweep], but gives the named parameters role: separate. The result is only for ranking trials that exist.
-// So the roles are set after the checks, which refuse those that the method or the baseline could not have run.
+// ParseWithSeparate is like [ParseSweep], but gives role: separate to the named parameters and to the changed constants. The result is only for
+// ranking trials that exist. So the roles are set after the checks, which refuse those that the method or the baseline could not
+// have run.
 func ParseWithSeparate(sw *sweeps.Sweep, names []string) (*Spec, error) {
 	s, err := ParseSweep(sw)
 	if err != nil {
@@ -31,6 +32,11 @@ func ParseWithSeparate(sw *sweeps.Sweep, names []string) (*Spec, error) {
 			return nil, fmt.Errorf("%w: %q is a continuous range, so each configuration has its own value\nhint: name a parameter that has a few values", sweeps.ErrInvalid, name)
 		}
 		p.role = Separate
+	}
+	for _, p := range s.Space.params {
+		if slices.Contains(s.ChangedConstants.Names, p.name()) {
+			p.role = Separate
+		}
 	}
 	if b := s.Baseline; b != nil {
 		b.omittedNames = slices.DeleteFunc(b.omittedNames, func(name string) bool {
