@@ -131,6 +131,8 @@ func (p *page) commands() {
 		"  current directory, on this machine or on the coordinator of the last `swath login`, and print its name.\n" +
 		"- A file or a directory selects your own latest sweep, and a note names another user's newer one. If you have none, it selects\n" +
 		"  another user's sweep, and a note names the owner.\n" +
+		"- A name means the same sweep in every directory. If that sweep is from another project, and the current one has a sweep whose name differs\n" +
+		"  only in its number, a note names both. A note also names a successor, which the same file or a later line with `--vary` has started.\n" +
 		"- If your sweep was renamed because another user had its name, that name still means the other user's sweep, and a note says so.\n" +
 		"  A change by that name is refused, even with `--yes`: use the sweep's ID.\n" +
 		"- `ls`, `pause`, `resume`, `cancel`, `clean` and `rm` accept several names, patterns such as `'vit-*'`, and `--by USER`.\n" +

@@ -46,6 +46,7 @@ func (a *invocation) replaceFilesWithSweepNames(ctx context.Context, names []str
 			return err
 		}
 		names[i] = last + name[len(file):]
+		a.selectedByFile = append(a.selectedByFile, last)
 	}
 	return nil
 }
@@ -61,7 +62,9 @@ func leadingSweepFile(name string) string {
 	return ""
 }
 
-// wasStartedFromFile reports whether a sweep's file is the one at path.
+// wasStartedFromFile reports whether a sweep's file is the one at path, or was that one before an edit.
 func wasStartedFromFile(sw *sweeps.Sweep, path string) bool {
-	return fileio.SameFile(path, sweepfile.PathOf(sw))
+	return slices.ContainsFunc(append(slices.Clip(sw.Versions), sweeps.Version{File: sw.File}), func(v sweeps.Version) bool {
+		return fileio.SameFile(path, sweepfile.PathOf(&sweeps.Sweep{WorkDir: sw.WorkDir, File: v.File}))
+	})
 }

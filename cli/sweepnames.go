@@ -14,6 +14,7 @@ import (
 	"swath/cli/app"
 	"swath/cli/console"
 	"swath/cli/home"
+	"swath/cli/query"
 	"swath/cli/sweepfile"
 	"swath/sweeps"
 )
@@ -61,6 +62,9 @@ func (a *invocation) nameChecker(cmd *cobra.Command, args []string) func(context
 	if len(named) == 0 {
 		return nil
 	}
+	for i := range named {
+		named[i], _, _ = strings.Cut(named[i], "/")
+	}
 	var hasPassed atomic.Bool
 	return func(ctx context.Context, cl *home.Client) error {
 		if hasPassed.Load() {
@@ -70,13 +74,10 @@ func (a *invocation) nameChecker(cmd *cobra.Command, args []string) func(context
 		if errors.Is(err, sweeps.ErrUnavailable) { // the command's own request reports other errors
 			return err
 		}
-		var seen []string
-		for i, arg := range named {
-			name, _, _ := strings.Cut(arg, "/")
-			if slices.Contains(seen, name) {
+		for i, name := range named {
+			if slices.Contains(named[:i], name) {
 				continue
 			}
-			seen = append(seen, name)
 			isSubject := i < len(subjects)
 			theirs, own := sweepfile.FindRenamed(ctx, cl, all, name)
 			switch {
@@ -85,11 +86,28 @@ func (a *invocation) nameChecker(cmd *cobra.Command, args []string) func(context
 					sweeps.ErrConflict, name, theirs.By, own.Name, own.ID, theirs.ID)
 			case own != nil: // a.Note would also add it to rows of JSON
 				console.PrintWrapped(a.Stderr, "note: %s belongs to %s; for your own sweep, use the name %s", name, theirs.By, own.Name)
-			case isSubject && i == 0:
-				a.noteNewerSweep(name, all, args)
+			default:
+				a.noteLikelierSweep(ctx, cl, all, name, named, isSubject && i == 0)
 			}
 		}
 		hasPassed.Store(true)
 		return nil
+	}
+}
+
+// noteLikelierSweep says if a name belongs to another project, or if the command's main sweep has a successor. It is silent about a sweep that
+// is among the command's names too.
+func (a *invocation) noteLikelierSweep(ctx context.Context, cl *home.Client, all []*sweeps.SweepStatus, name string, names []string, isMain bool) {
+	at := slices.IndexFunc(all, func(sw *sweeps.SweepStatus) bool { return sw.Name == name })
+	if at < 0 {
+		return
+	}
+	isOmitted := func(sw *sweeps.SweepStatus) bool { return sw != nil && !query.MatchesName(names, sw) }
+	if own := namesakeInThisProject(cl, all[at], all); isOmitted(own) && !slices.Contains(a.selectedByFile, name) {
+		a.Note("note: %s was run in %s; for the sweep of this project, use the name %s", name, all[at].WorkDir, own.Name)
+	} else if isMain {
+		if next := successorOf(ctx, cl, all[at], all); isOmitted(next) {
+			a.Note("note: %s has been followed by a newer sweep, %s", name, next.Name)
+		}
 	}
 }
