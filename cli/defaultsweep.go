@@ -21,7 +21,7 @@ import (
 )
 
 // readOnlyCommands are the commands that only read a sweep.
-var readOnlyCommands = []string{"results", "best", "status", "watch", "importance", "artifacts", "checkpoints", "series", "export", "plot", "replay"}
+var readOnlyCommands = []string{"results", "best", "status", "watch", "importance", "artifacts", "checkpoints", "series", "export", "plot", "replay", "report"}
 
 // makeSweepArgOptional lets a command that only reads a sweep omit its name, which then defaults to the latest sweep of this directory.
 func (a *invocation) makeSweepArgOptional(command *cobra.Command) {

@@ -51,12 +51,7 @@ The report also checks each claim in the sweep file against the results: support
   swath report vit-patch-size vit-heads -o report.md
   swath report mine --claims @vit-patch-size -o report.html
   swath report dcgan-baseline --images 'samples*' -o report.html`,
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) == 0 {
-				return errors.New("swath report needs at least one sweep\nhint: list the sweeps with `swath ls`")
-			}
-			return nil
-		},
+		Args: app.SweepArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.writeReport(cmd.Context(), args, opt)
 		},

@@ -30,7 +30,7 @@ func TestReport(t *testing.T) {
 		t.Error(err)
 	}
 	harness.RunInProcess(t, "report", "rates", "--home", home).Want(t, 2).WantStderr(t, "-o report.html")
-	harness.RunInProcess(t, "report", "-o", page, "--home", home).Want(t, 2).WantStderr(t, "needs at least one sweep")
+	harness.RunInProcess(t, "report", "-o", page, "--home", home).Want(t, 0).WantStderr(t, "rates, the latest sweep of this directory")
 	harness.RunInProcess(t, "report", "rates", "-o", filepath.Join(dir, "none", "r.html"), "--home", home).Want(t, 2).WantStderr(t, "cannot write the report")
 	harness.RunInProcess(t, "report", "rates", "--where", "lr > 5", "-o", page, "--home", home).Want(t, 2).WantStderr(t, "lr > 5")
 }
