@@ -98,7 +98,7 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	}
 	_, index, _ := strings.Cut(trial, "/")
 	selector, isBest := sweeps.ParseBestTrialName(index)
-	a.printResultWarnings(st, "")
+	a.printModelWarnings(st, t, isBest || opt.anySeed)
 	if isBest || opt.anySeed {
 		if t, err = progress.FindModel(ctx, a.App, cl, t); err != nil {
 			return err
@@ -185,6 +185,28 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 		}
 	}
 	return a.printIfJSON(fetchedCheckpoint{checkpointJSON(*found), opt.out})
+}
+
+// printModelWarnings prints the warnings that may affect a trial's model, without their hints. If the ranking has selected the trial, the
+// warnings about other trials count too. With --json, programs get all warnings and hints.
+func (a *commands) printModelWarnings(st *sweeps.SweepStatus, t *sweeps.Trial, isRanked bool) {
+	if a.JSON {
+		a.printResultWarnings(st, "")
+		return
+	}
+	hasMore := false
+	for _, w := range st.AllWarnings.ShownWithResults() {
+		affectsRanking := w.Kind != sweeps.WarnReplacedFiles && w.Kind != sweeps.WarnUnlistedLimit
+		isShown := (isRanked && affectsRanking) || sweeps.Warnings{w}.MayAffectResultOf(t.Index)
+		hasMore = hasMore || !isShown || w.Fix != ""
+		if isShown {
+			w.Fix = ""
+			a.PrintWarning("", w)
+		}
+	}
+	if hasMore {
+		a.Note("hint: `swath status %s` shows all warnings and their fixes", shell.Quote(st.Name))
+	}
 }
 
 // unclearScoreReason says why a checkpoint has no score, and unclearScoreHint how the next ones get theirs.

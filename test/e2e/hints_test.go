@@ -335,6 +335,7 @@ var notProvoked = map[string]string{
 	"run `swath reread %[1]s`":            "needs a storage error during an edit",
 	"check the connection with":           "needs a host that accepts connections and never responds",
 	"see `swath ls`":                      "needs a coordinator that fails while it shuts down",
+	"shows all warnings and their fixes":  "TestFetchingAModelRepeatsOnlyItsWarnings follows it",
 	"see `swath status`":                  "needs a coordinator that fails while it streams progress",
 }
 

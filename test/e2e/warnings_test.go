@@ -93,6 +93,9 @@ notify: [c]
 			if output == "the notification" && kind == sweeps.WarnSilent { // it has one of its own, unless the trial ends first
 				continue
 			}
+			if strings.HasPrefix(output, "checkpoints get") && (kind == sweeps.WarnReplacedFiles || kind == sweeps.WarnUnlistedLimit) {
+				want = false // they affect neither the ranking nor the model
+			}
 			if hasSummary := output == "watch s" || output == "rerun"; hasSummary && slices.Contains(notesOfRuns, kind) {
 				want = true
 			}
