@@ -92,3 +92,10 @@ func TestMoreValuesSplitNoGroup(t *testing.T) {
 	p.want("results s --group-by patch --format csv", "patch,count", "4,2,83,", "!also split")
 	p.want("report -o report.md", "| supported |", "!Only the trials")
 }
+
+func TestTheReportsMeansByValueNameTheirTrials(t *testing.T) {
+	p := enterNewProject(t)
+	const grid = "patch: {values: [4, 8]}, heads: {values: [2, 4]}, "
+	p.runVersions(grid+"epochs: {value: 1}", grid+"epochs: {value: 3}")
+	p.want("report -o report.md", "| patch | 4 | 83", "due to chance. Only the trials with epochs=3 count")
+}
