@@ -1,6 +1,8 @@
 package scrape_test
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -35,4 +37,55 @@ func TestTheMeanCounts(t *testing.T) {
 			t.Errorf("%s: values (-want +got):\n%s", tc.name, diff)
 		}
 	}
+}
+
+func TestTheInputsOfAMean(t *testing.T) {
+	const byName, byPattern = "", `Val error: (\S+)`
+	const classes = "class 0: 12 of 20 found\nclass 1: 15 of 20 found\n"
+	for name, fold := range map[string]string{
+		"classes between the folds":   "Fold $K\nEpoch: 1\n" + classes + "Val error: $V\n",
+		"classes after each result":   "Val error: $V\n" + classes,
+		"folds without a known title": "Training Fold $K!\nEpoch: 0, train_loss: 0.5\n" + classes + "Val error: $V\nTest error: 0.9\n" + classes,
+		"classes between the epochs":  "Fold $K\nEpoch: 1\nVal error: 0.9\n" + classes + "Epoch: 2\nVal error: $V\n" + classes,
+		"the same words on each line": "Run $K gave Val error: $V\n",
+		"a fold on each line":         "Fold $K Val error: $V\n" + classes,
+		"the metric of each class":    "Fold $K\nclass 0: val_error=0.7\nVal error: $V\nclass 1: val_error=0.9\n",
+	} {
+		var printed string
+		for i, value := range []string{"0.2", "0.2", "0.16"} {
+			printed += strings.NewReplacer("$K", fmt.Sprint(i), "$V", value).Replace(fold)
+		}
+		for _, pattern := range []string{byName, byPattern} {
+			source := readMean(t, scrape.Rule{Name: "val_error", Pattern: pattern}, printed)
+			if diff := cmp.Diff([]float64{0.2, 0.2, 0.16}, source.MeanInputs()); diff != "" {
+				t.Errorf("%s, pattern %q: inputs (-want +got):\n%s", name, pattern, diff)
+			}
+		}
+	}
+}
+
+func TestAMeanOfOneValue(t *testing.T) {
+	const folds = "Fold 1 acc: 0.5\nFold 2 acc: 1\n"
+	for printed, want := range map[string]bool{
+		folds:                          false,
+		"acc: 0.5\n":                   false,
+		folds + "mean acc: 0.75\n":     false,
+		folds + "acc: 0.75 +/- 0.25\n": false,
+		folds + "test acc: 0.9\n":      true,
+		"cv: 2\nacc: 0.5\nacc: 1\n":    true,
+	} {
+		if source := readMean(t, scrape.Rule{Name: "acc"}, printed); source.IsMeanOfOne() != want {
+			t.Errorf("%q: the inputs are %v of %d matches, want IsMeanOfOne to be %t", printed, source.MeanInputs(), source.Matches, want)
+		}
+	}
+}
+
+func readMean(t *testing.T, rule scrape.Rule, printed string) *scrape.Source {
+	t.Helper()
+	rule.Mean = true
+	_, sources, err := scrape.ReadAll([]scrape.Rule{rule}, strings.NewReader(printed), strings.NewReader(""))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return new(sources[rule.Name])
 }

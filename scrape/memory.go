@@ -23,19 +23,21 @@ type streamConventions struct {
 	Epochless bool        `json:"epochless,omitempty"`
 	Marks     decimalMark `json:"marks,omitempty"`
 	Block     string      `json:"block,omitempty"`
+	Fold      string      `json:"fold,omitempty"`
 	// FoldErrorBars says that single folds print a deviation.
 	FoldErrorBars bool `json:"fold_error_bars,omitempty"`
 }
 
 func (p *scanState) conventions() streamConventions {
-	return streamConventions{p.Fractions, p.Epochless, p.DecimalMark, p.Block, p.FoldErrorBars}
+	return streamConventions{p.Fractions, p.Epochless, p.DecimalMark, p.Block, p.Fold, p.FoldErrorBars}
 }
 
 func (p *scanState) restoreConventions(h streamConventions) {
 	p.Fractions = h.Fractions
 	p.Epochless = h.Epochless
 	p.DecimalMark = h.Marks
-	p.Block = h.Block
+	p.Fold = h.Fold
+	p.beginBlock(h.Block)
 	p.FoldErrorBars = h.FoldErrorBars
 }
 
@@ -53,7 +55,7 @@ func SaveMemory(readers [2]*Reader, rules []Rule, finished bool) (m Memory, clos
 	for i, r := range readers {
 		m.Streams[i] = r.last.Habits
 		if finished {
-			m.Streams[i].Block = ""
+			m.Streams[i].Block, m.Streams[i].Fold = "", ""
 		}
 	}
 	for metric, s := range readers[0].choice.Sources() {

@@ -222,7 +222,7 @@ func (s *Scanner) classifyAndAdd(n *metricName, line *printedLine, p nameMatch, 
 			v.Kind, v.Label = line.maxKind, cmp.Or(line.partLabel, v.Label)
 		}
 		if !isSummary && !v.isOnFoldCurve {
-			s.state.labelByBlock(v)
+			s.labelByBlock(v)
 		}
 	}
 	if v.Kind == Part || v.Kind == TestedPart {

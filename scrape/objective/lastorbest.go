@@ -14,6 +14,7 @@ var (
 	epochLabel = lazyregexp.New(`(?i)\bepoch\W+\d+`)
 	stepLabel  = lazyregexp.New(`(?i)\b(step|iter|iteration)\W+\d`)
 	meanLabel  = lazyregexp.New(`(?i)(\b|_)(mean|avg|average)(\b|_)`)
+	runLabel   = lazyregexp.New(`(?i)\b(fold|repetition|repeat|run|split|seed)\W+\d+`)
 	// evaluationEpisode matches a line whose count begins again with each evaluation, and not with another run.
 	evaluationEpisode = lazyregexp.New(`(?i)\b(eval|test|val)\w*\W*episode`)
 )
@@ -80,7 +81,8 @@ func lastOrBest(last, best sweeps.ObjectiveCandidate) []sweeps.ObjectiveCandidat
 	return []sweeps.ObjectiveCandidate{last, best}
 }
 
-// averagesEpochs reports whether a candidate is the mean of all epochs of several runs, which is the score of no model.
+// averagesEpochs reports whether a candidate is the mean of all epochs of several runs, which is the score of no model. It then
+// has more values than there are runs.
 func averagesEpochs(r sweeps.ObjectiveCandidate, t Trial) bool {
 	if !r.Mean || !t.Restarts {
 		return false
@@ -88,7 +90,8 @@ func averagesEpochs(r sweeps.ObjectiveCandidate, t Trial) bool {
 	rules := []scrape.Rule{{Name: "mean", Pattern: sweeps.ReadTemplateToPattern(r.Read), Mean: true}}
 	_, sources, _ := scrape.ReadAll(rules, strings.NewReader(t.Text), strings.NewReader("")) // the candidate's value came from this rule
 	source := sources["mean"]
-	return len(source.UnlabeledParts()) > 0 && !evaluationEpisode().MatchString(source.First.Line)
+	runs := slices.Compact(slices.Sorted(slices.Values(runLabel().FindAllString(t.Text, -1))))
+	return len(source.UnlabeledParts()) > len(runs) && !evaluationEpisode().MatchString(source.First.Line)
 }
 
 // lastValues returns the last value that a rule records in each trial, or NaN.

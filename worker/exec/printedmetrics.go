@@ -181,8 +181,14 @@ func ParsePrintedMetrics(rules []sweeps.MetricRule, stdout, stderr io.Reader) (p
 	return points, forms, ambiguities, err
 }
 
-// AmbiguityHint returns a warning if the name of a metric matches several values of a table, a document or a run of records.
+// AmbiguityHint returns a warning if the name of a metric matches several values of a table, a document or a run of records, or if
+// its mean has only one of several values.
 func AmbiguityHint(metric string, source scrape.Source) sweeps.Hint {
+	if source.IsMeanOfOne() {
+		return sweeps.Hintf(sweeps.WarnDoubt, "the metric %q matches %d values in the output, but its mean has only the one in %q; "+
+			"hint: select the folds' results with `read` under `metrics`, or set `last: true` instead of `mean` if that value is the result",
+			metric, source.Matches, source.First.Line)
+	}
 	const maxNames = 10
 	names := source.MatchingNames(metric)
 	if len(names) < 2 {
