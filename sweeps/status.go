@@ -45,7 +45,7 @@ type SweepStatus struct {
 	ReadFrom *MetricSource
 	// EpochMetrics gives the unit of each metric's steps.
 	EpochMetrics EpochMetrics
-	// BestLine is nil if the winner's result is not a single printed value, or if the sweep is large.
+	// BestLine is nil if the winner's result is neither a printed value nor the mean of all of them, or if the sweep is large.
 	BestLine *BestLine
 	// MayBe are the numbers that may be the objective, the likeliest first, if the best trial depends on which of them it is.
 	MayBe ObjectiveCandidates

@@ -23,6 +23,8 @@ type PrintedCurve struct {
 	Final  bool          // its only point is the value after another metric's curve
 	Epochs int           // how many the script has printed
 	Lines  []PrintedLine // only of the objective
+	// MeanInputs are the values that a rule with `mean` has averaged.
+	MeanInputs []float64
 	// BeforeObjective says that its only value precedes all values of the objective on its stream.
 	BeforeObjective bool
 	Counted         bool // as in [PrintedForm]

@@ -72,6 +72,9 @@ func MetricSourceNote(s *sweeps.MetricSource, best *sweeps.BestLine) string {
 	if s.Values != 1 {
 		values = console.Thousands(s.Values) + " values"
 	}
+	if best != nil && best.Rule != "" {
+		return fmt.Sprintf("%s is read from %q in trial %d (%s)", s.Metric, best.Line, best.Trial, best.Rule)
+	}
 	if best != nil && best.Trial != s.Trial {
 		return fmt.Sprintf("%s is read from %q in trial %d (%s in trial %d)", s.Metric, best.Line, best.Trial, values, s.Trial)
 	}

@@ -51,6 +51,9 @@ func (r *reporter) printResults(ctx context.Context, cl *home.Client, end *sweep
 	hasRoom := len(winners) <= 1 && (end.summary == nil || len(end.summary.Parts) <= fewParts)
 	if end.BestLine != nil && hasRoom {
 		opt.Output = append(opt.Output, analysis.Line{Label: "printed", Text: end.bestLineExcerpt(file.Objective.Name, width-len(tabular.LabeledLine("", "")))})
+		if rule := end.BestLine.Rule; rule != "" {
+			opt.Output = append(opt.Output, analysis.Line{Label: "printed", Text: rule})
+		}
 	}
 	opt.Output = append(opt.Output, r.a.DescribeWinnerOutputs(ctx, cl, &end.SweepStatus, file, winners)...)
 	if text := end.describeUntriedValues(file); text != "" && len(winners) > 0 {

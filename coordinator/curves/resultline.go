@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"swath/internal/plural"
 	"swath/results"
 	"swath/sweeps"
 	"swath/sweeps/spec"
@@ -65,7 +66,7 @@ func findValueLine(found []sweeps.PrintedCurve, value float64, step int64) lineP
 	return place
 }
 
-// hasPrintedResult reports whether the result of a sweep's trials is a single printed value.
+// hasPrintedResult reports whether the result of a sweep's trials is a printed value, or the mean of all of them.
 func (v View) hasPrintedResult(sw *sweeps.Sweep) bool {
 	name := v.file.Objective.Name
 	from := v.c.metricSource(&sweeps.SweepStatus{Sweep: sw})
@@ -74,60 +75,90 @@ func (v View) hasPrintedResult(sw *sweeps.Sweep) bool {
 		hasLines = from.Line != "" && from.Logger == ""
 	}
 	isPrinted := hasLines && !sw.CountedLines.Reported && v.file.Trainer == ""
-	counting := v.file.Aggregation(name)
-	return isPrinted && v.c.cfg.SurveyOutput != nil && !v.file.IsDerived(name) && (counting.UsesBestValue() || counting.Last == 1)
+	return isPrinted && v.c.cfg.SurveyOutput != nil && !v.file.IsDerived(name) && v.file.Aggregation(name).Last <= 1
 }
 
 // surveyFunc finds the metrics in an attempt's output, or in an excerpt of it. Long curves keep their values at a step.
 type surveyFunc func(ref sweeps.AttemptRef, step int64) ([]sweeps.PrintedCurve, error)
 
-// quoteResultLine returns the line of a trial's selected value with some lines on each side, and its index among them. There are no lines unless
+// resultQuote is the line of a trial's result, with some lines on each side.
+type resultQuote struct {
+	lines       []string
+	resultIndex int
+	rule        string // as in [sweeps.BestLine]
+}
+
+// quoteResultLine quotes the line of a trial's selected value, or of the last value of its mean. There are no lines unless
 // that line has the value. survey is for the attempts whose marks do not have its place.
-func (v View) quoteResultLine(sw *sweeps.Sweep, t *sweeps.Trial, contextLines int, survey surveyFunc) (lines []string, resultIndex int, err error) {
+func (v View) quoteResultLine(sw *sweeps.Sweep, t *sweeps.Trial, contextLines int, survey surveyFunc) (quote resultQuote, err error) {
 	objective := v.file.Objective
 	value, step := t.Metrics[objective.Name].Best(objective.Goal)
 	var printer sweeps.AttemptRef
-	place := linePosition(-1)
+	marks := outputMarks{place: -1}
 	for ref, err := range v.c.lineage(t.LatestAttempt()) {
 		if err != nil || v.c.logs.IsShortened(ref.Sweep) {
-			return nil, 0, err
+			return quote, err
 		}
-		found, err := v.c.locateValue(ref, value, step, survey)
+		found, err := v.locateValue(ref, value, step, survey)
 		if err != nil {
-			return nil, 0, err
+			return quote, err
 		}
-		if found < 0 {
+		if found.place < 0 {
 			continue
 		}
-		printer, place = ref, found
+		printer, marks = ref, found
 		if !v.file.Aggregation(objective.Name).UsesBestValue() { // of equal values the first is the best, so an earlier attempt may still have it
 			break
 		}
 	}
-	if place < 0 {
-		return nil, 0, nil
+	if marks.place < 0 {
+		return quote, nil
+	}
+	quote.rule = v.describeBestValue(t.Metrics[objective.Name])
+	if inputs := marks.meanInputs; (partialMean{}).plus(inputs...).mean() == value {
+		quote.rule, value = describeMean(inputs), inputs[len(inputs)-1]
 	}
 	const window = 16 << 10
-	offset := place / 2
-	stream := outputStreams[place%2]
+	offset := marks.place / 2
+	stream := outputStreams[marks.place%2]
 	from := max(offset-window, 0)
 	text, err := v.c.logs.Read(printer, stream, from, 2*window)
 	if err != nil || int64(len(text)) <= offset-from {
-		return nil, 0, err
+		return quote, err
 	}
 	sweeps.BlankTruncationNotes(text)
-	lines, resultIndex = v.c.cfg.QuoteOutput(string(text), int(offset-from), contextLines, value, sw.Unit)
-	return lines, resultIndex, nil
+	quote.lines, quote.resultIndex = v.c.cfg.QuoteOutput(string(text), int(offset-from), contextLines, value, sw.Unit)
+	return quote, nil
 }
 
-// locateValue returns where an attempt has printed a value of the objective, or -1.
-func (c *Curves) locateValue(ref sweeps.AttemptRef, value float64, step int64, survey surveyFunc) (linePosition, error) {
-	m, _, err := c.readMarks(ref)
+// describeBestValue says that a result is the best of a curve, if that is not its last value. A constraint may have ruled out better ones.
+func (v View) describeBestValue(curve sweeps.Summary) string {
+	if best, _ := curve.Best(v.file.Objective.Goal); best == curve.Last || len(v.file.MetricConstraints) > 0 {
+		return ""
+	}
+	if v.file.Objective.Goal == sweeps.Maximize {
+		return fmt.Sprintf("highest of %d values", curve.Count)
+	}
+	return fmt.Sprintf("lowest of %d values", curve.Count)
+}
+
+func describeMean(inputs []float64) string {
+	const maxListed = 10
+	var texts []string
+	for _, value := range inputs {
+		texts = append(texts, results.FormatNumber(value))
+	}
+	return fmt.Sprintf("mean of %s: %s", plural.Count(len(inputs), "value"), plural.JoinAtMost(texts, maxListed))
+}
+
+// locateValue returns marks that say where an attempt has printed a value of the objective, and of which values it is the mean.
+func (v View) locateValue(ref sweeps.AttemptRef, value float64, step int64, survey surveyFunc) (outputMarks, error) {
+	m, _, err := v.c.readMarks(ref)
 	if err != nil || (m.hasResult && m.result == value) {
-		return m.place, err
+		return m, err
 	}
 	found, err := survey(ref, step)
-	return findValueLine(found, value, step), err
+	return outputMarks{place: findValueLine(found, value, step), meanInputs: curveOf(found, v.file.Objective.Name).MeanInputs}, err
 }
 
 // ExplainResult shows the printed lines around the value by which a trial is ranked.
@@ -136,18 +167,21 @@ func (c *Curves) ExplainResult(sw *sweeps.Sweep, file *spec.Spec, t *sweeps.Tria
 	if !v.hasPrintedResult(sw) || t.Metrics[file.Objective.Name].Count == 0 {
 		return nil, nil
 	}
-	lines, resultIndex, err := v.quoteResultLine(sw, t, 3, v.surveyAttempt)
-	if len(lines) == 0 {
+	quote, err := v.quoteResultLine(sw, t, 3, v.surveyAttempt)
+	if len(quote.lines) == 0 {
 		return nil, err
 	}
 	value, _ := t.Metrics[file.Objective.Name].Best(file.Objective.Goal)
 	shown := []string{fmt.Sprintf("its result, %s %s, was read from the marked line:", file.Objective.Name, results.FormatNumber(value))}
-	for i, line := range lines {
-		if i == resultIndex {
+	for i, line := range quote.lines {
+		if i == quote.resultIndex {
 			shown = append(shown, "  > "+line)
 		} else {
 			shown = append(shown, "  | "+line)
 		}
+	}
+	if quote.rule != "" {
+		shown = append(shown, "that result is the "+quote.rule)
 	}
 	return shown, nil
 }

@@ -112,3 +112,25 @@ func TestACheckByAnOutdatedFileIsNotKept(t *testing.T) {
 		t.Errorf("the check quotes %+v, want a line of trial 1", line)
 	}
 }
+
+func TestThePrintedLineHasItsRule(t *testing.T) {
+	const mean = "metrics: [{name: acc, mean: true}]\n"
+	folds := func(before string) string {
+		return before + "acc: 0.25\n" + before + "acc: 0.5\n" + before + "acc: 0.125\n"
+	}
+	for name, c := range map[string]struct{ keys, output, line, rule string }{
+		"the best value":       {"", training("", 0.5, 0.8, 0.7), "epoch=2 acc=0.8", "highest of 3 values"},
+		"the last is the best": {"", training("", 0.5, 0.8), "epoch=2 acc=0.8", ""},
+		"a constraint":         {"constraints: [acc <= 0.9]\n", training("", 0.5, 0.8, 0.7), "epoch=2 acc=0.8", ""},
+		"a mean":               {mean, folds(""), "acc: 0.125", "mean of 3 values: 0.25, 0.5, 0.125"},
+		"a mean in a long log": {mean, folds(filler(1500)), "acc: 0.125", "mean of 3 values: 0.25, 0.5, 0.125"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t, c.keys)
+			f.finish(c.output)
+			if got := f.CheckWinner(f.sweep, f.file).Line; got == nil || got.Line != c.line || got.Rule != c.rule {
+				t.Errorf("the printed line is %+v, want %q with %q", got, c.line, c.rule)
+			}
+		})
+	}
+}

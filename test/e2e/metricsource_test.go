@@ -28,7 +28,7 @@ func TestTheLineOfTheObjective(t *testing.T) {
 	})
 	g.ReleaseTrials()
 	run.Wait().Want(t, 0).WantStderr(t, `reading loss from "step=1 loss=0.1"`)
-	if o := status(); !strings.Contains(o.Out, `"step=1 loss=0.1" (2 values in trial 0)`) {
+	if o := status(); !strings.Contains(o.Out, `"step=1 loss=0.1" in trial 0 (lowest of 2 values)`) {
 		t.Errorf("the status is\n%s", o.Out)
 	}
 	harness.RunInProcess(t, "status", "lines", "--home", home, "--json").Want(t, 0).

@@ -36,7 +36,7 @@ func TestAFinalValueDoesNotRank(t *testing.T) {
 	run, swath := scripted(t, script, accOfTwo)
 	wantNoWarning(t, run.WantStdout(t, "best trial: 0", "final_acc 0.91", "printed:    acc: 0.72").WantStderr(t, "trial 1 would win by final_acc"))
 	swath("explain", "s/1").Want(t, 0).WantStdout(t, "| Epoch 2", "> acc: 0.62", "| Epoch 3")
-	swath("status", "s", "--json").Want(t, 0).WantStdout(t, `"best_line":{"index":0,"line":"acc: 0.72"}`)
+	swath("status", "s", "--json").Want(t, 0).WantStdout(t, `"best_line":{"index":0,"line":"acc: 0.72","rule":"highest of 3 values"}`)
 
 	for _, listed := range []string{"all", "[final_acc]"} {
 		_, swath = scripted(t, script, accOfTwo+"metrics: "+listed+"\n")

@@ -99,7 +99,7 @@ export interface SweepDetails extends Sweep, StepUnits {
   parameters: Parameter[]
   mixed_results?: boolean // the winner is withheld, because the code, the data or a package changed during the sweep
   may_be?: { curve?: boolean }[] // the candidates for an ambiguous objective
-  best_line?: { index: number; line: string } // where the best trial printed its result
+  best_line?: { index: number; line: string; rule?: string } // where the best trial printed its result
   in_doubt: boolean // whether another printed number may be the objective, with another best trial
   goals: Record<string, 'minimize' | 'maximize'> // of the metrics that have one
   warnings: Warning[]

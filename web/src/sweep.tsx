@@ -315,6 +315,7 @@ function ObjectiveSourceNote({ from, sweep }: { from: NonNullable<SweepDetails['
           <>
             is read from lines such as <code>{best?.line ?? from.line}</code>
             {best && <>, which has the best result, that of {trialLink(best.index)}</>}
+            {best?.rule && ` (${best.rule})`}
           </>
         ) : from.logger ? (
           `comes from ${from.logger}, not from the script's output`
