@@ -1,7 +1,6 @@
 package sweeps
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
@@ -17,7 +16,7 @@ type ObjectiveChoice struct {
 	Objective Objective
 	// Trial is the last finished trial that was considered; nil if none has finished.
 	Trial *Trial
-	// Printed are the metrics of that trial, and Likely the [LikelyObjectives] among them.
+	// Printed are the metrics of that trial with the curves first, and Likely the [LikelyObjectives] among them.
 	Printed, Likely []string
 	// Undirected are the held-out scores whose goal is unknown, if the likely metrics are not held out. The user must choose then.
 	Undirected []string
@@ -38,7 +37,7 @@ func ChooseObjective(trials func(visit func(*Trial) bool) error, isSearch bool) 
 		if t.State == TrialFinished {
 			finished++
 			c.Trial = t
-			c.Printed = slices.Sorted(maps.Keys(t.Metrics))
+			c.Printed = CurvesFirst(t.Metrics)
 			c.Likely = LikelyObjectives(c.Printed)
 		}
 		return c.Likely == nil && finished < MaxTrialsForObjective

@@ -2,6 +2,7 @@ package sweeps
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -155,4 +156,25 @@ func SortedByRelevance(names []string) []string {
 	}
 	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(relevance[b], relevance[a]) })
 	return names
+}
+
+// CurvesFirst returns the names of metrics for a list of candidates: the curves and then the others, each by relevance.
+func CurvesFirst(metrics map[string]Summary) []string {
+	var curves, others []string
+	for _, name := range SortedByRelevance(slices.Collect(maps.Keys(metrics))) {
+		if metrics[name].IsCurve() {
+			curves = append(curves, name)
+		} else {
+			others = append(others, name)
+		}
+	}
+	return append(curves, others...)
+}
+
+// IsCurve reports whether a metric has several values. Two equal ones may be an option that the script has printed twice.
+func (s Summary) IsCurve() bool { return s.Count > 2 || s.Min < s.Max }
+
+// HasCurve reports whether some metric is a curve, which shows that a script has trained.
+func HasCurve(metrics map[string]Summary) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(metrics)), Summary.IsCurve)
 }

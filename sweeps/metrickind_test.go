@@ -45,3 +45,16 @@ func TestEachMetricHasOneRole(t *testing.T) {
 		}
 	}
 }
+
+func TestCurvesFirst(t *testing.T) {
+	got := CurvesFirst(map[string]Summary{
+		"Batch":    {Count: 1},
+		"Seed":     {Count: 2}, // printed twice
+		"test_acc": {Count: 1},
+		"score":    {Count: 3}, // it has not improved
+		"val_loss": {Count: 2, Max: 1},
+	})
+	if want := []string{"val_loss", "score", "test_acc", "Batch", "Seed"}; !slices.Equal(got, want) {
+		t.Errorf("the order is %v, want %v", got, want)
+	}
+}

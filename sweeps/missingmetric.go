@@ -15,8 +15,8 @@ func (t *Trial) MissingMetrics(names []string) []string {
 }
 
 // DescribeMissingMetric continues a message that says that a metric has no value. It lists the script's other metrics that may be meant,
-// and ends with a hint. trial is the reference to a trial whose output shows what the script prints. firstHints precede the advice on names
-// if the trial has no other metric.
+// which come in the order of [CurvesFirst], and ends with a hint. trial is the reference to a trial whose output shows what the script prints.
+// firstHints precede the advice on names if the trial has no other metric.
 func DescribeMissingMetric(metric string, others []string, trial string, firstHints ...string) string {
 	switch likely := LikelyName(metric, others); {
 	case strings.HasPrefix(metric, UsagePrefix+".") && likely == "":
@@ -48,7 +48,7 @@ func LikelyName(metric string, names []string) string {
 	return closest
 }
 
-// EarlierRunHint is the first hint about a trial that has printed no score: many scripts skip their training if they find its results.
+// EarlierRunHint is the first hint about a trial that has printed no score and no curve: many scripts skip their training if they find its results.
 func EarlierRunHint(trial int64, stdout, stderr []byte) string {
 	seen := fmt.Sprintf("trial %d printed nothing", trial)
 	for _, output := range [][]byte{stderr, stdout} { // stdout takes precedence
@@ -60,12 +60,12 @@ func EarlierRunHint(trial int64, stdout, stderr []byte) string {
 	return seen + "; if the script found an earlier run and skipped its training, list the files of that run under `outputs`, which hides them"
 }
 
-// likeliestMetrics returns the few metrics that a name most likely means: those with a similar name, and then the most relevant ones.
+// likeliestMetrics returns the few metrics that a name most likely means: those with a similar name, and then the first of the others.
 func likeliestMetrics(metric string, others []string) []string {
 	const maxListed = 5
 	closest := suggest.Closest(metric, others)
 	var similar, rest []string
-	for _, name := range SortedByRelevance(others) {
+	for _, name := range others {
 		if name == closest || strings.Contains(name, metric) {
 			similar = append(similar, name)
 		} else {

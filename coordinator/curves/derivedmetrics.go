@@ -67,7 +67,7 @@ func (v View) newDeriver(ref sweeps.AttemptRef) (*spec.Deriver, error) {
 	}
 	if !v.onlyStable {
 		d.Aggregate = func(metric string, series []sweeps.Point) (float64, error) {
-			rule, summary := v.file.Aggregation(metric), summarize(series)
+			rule, summary := v.file.Aggregation(metric), sweeps.Summarize(series)
 			if rule.Last == sweeps.AllValues && v.c.lastValueIsMean(v.file, ref, metric, summary) {
 				return summary.Last, nil
 			}
@@ -75,13 +75,6 @@ func (v View) newDeriver(ref sweeps.AttemptRef) (*spec.Deriver, error) {
 		}
 	}
 	return d, nil
-}
-
-func summarize(series []sweeps.Point) (s sweeps.Summary) {
-	for _, p := range series {
-		s = s.Add(p)
-	}
-	return s
 }
 
 // Derive computes a derived metric of an attempt.
@@ -145,7 +138,7 @@ func (v View) addDerived(ref sweeps.AttemptRef, metrics map[string]sweeps.Summar
 		}
 		delete(metrics, name)
 		if len(series.Points) > 0 {
-			metrics[name] = summarize(series.Points)
+			metrics[name] = sweeps.Summarize(series.Points)
 		}
 	}
 	return nil

@@ -87,7 +87,10 @@ func (v View) missingMetricWarnings(sw *sweeps.Sweep, data *results.Dataset, nam
 // otherMetrics returns the metrics of a trial that the ranking does not use, including the unlisted ones.
 func (v View) otherMetrics(t *sweeps.Trial) ([]string, error) {
 	unlisted, err := v.UnlistedSummaries(t)
-	names := slices.AppendSeq(slices.Collect(maps.Keys(unlisted)), maps.Keys(t.Metrics))
+	all := map[string]sweeps.Summary{}
+	maps.Copy(all, unlisted)
+	maps.Copy(all, t.Metrics)
+	names := sweeps.CurvesFirst(all)
 	required := v.file.RequiredMetrics()
 	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(required, name) }), err
 }

@@ -2,7 +2,6 @@ package dispatch
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -24,7 +23,7 @@ func (p *Policy) trialsBeforeObjectivePause() int64 {
 
 // pauseIfObjectiveIsMissing counts the complete trials of a search until one has all objectives that the search uses. The count is stored, so the
 // search pauses only once, even across restarts. Bad configurations may end first, so a trial that was still running can end the pause.
-// unlisted are the metrics in the trial's output that the sweep file does not name.
+// unlisted are the metrics in the trial's output that the sweep file does not name, with the curves first.
 func (s *State) pauseIfObjectiveIsMissing(now time.Time, sw *sweep, t *sweeps.Trial, unlisted []string) {
 	needed := sw.policy.SearchObjectives
 	missing := t.MissingMetrics(needed)
@@ -45,7 +44,7 @@ func (s *State) pauseIfObjectiveIsMissing(now time.Time, sw *sweep, t *sweeps.Tr
 		return
 	}
 
-	others := slices.AppendSeq(slices.Clone(unlisted), maps.Keys(t.Metrics))
+	others := append(sweeps.CurvesFirst(t.Metrics), unlisted...)
 	others = slices.DeleteFunc(others, func(name string) bool { return slices.Contains(needed, name) })
 	reason := fmt.Sprintf("each of its first %d trials finished without a value of the objective %s", sw.TrialsWithoutObjective, strings.Join(missing, " or ")) +
 		sweeps.DescribeMissingMetric(missing[0], others, shell.Quote(fmt.Sprintf("%s/%d", sw.Name, t.Index)))

@@ -57,7 +57,7 @@ func (t *Trial) missingMetricHint() (hint sweeps.Hint) {
 	if len(t.ReadPosition.Report.Steps)+len(t.ReadPosition.Sources) > 0 || t.Index >= InspectedTrials || t.Task.Trainer != "" {
 		return hint
 	}
-	o := sweeps.LikelyObjective(exec.UnlistedMetrics(t.Dir, t.Task.Metrics, t.Params, t.ReadPosition))
+	o := sweeps.LikelyObjective(sweeps.CurvesFirst(exec.UnlistedMetrics(t.Dir, t.Task.Metrics, t.Params, t.ReadPosition)))
 	if o.Name == "" {
 		return hint
 	}
@@ -118,14 +118,15 @@ func (t *Trial) objectiveHint() string {
 			reported = append(reported, metric)
 		}
 	}
-	printed := exec.UnlistedMetrics(t.Dir, t.Task.Metrics, t.Params, t.ReadPosition)
+	unlisted := exec.UnlistedMetrics(t.Dir, t.Task.Metrics, t.Params, t.ReadPosition)
+	printed := sweeps.CurvesFirst(unlisted)
 	if likely := sweeps.LikelyName(objective, printed); likely != "" {
 		reported = append(reported, likely)
 	}
 	var firstHints []string
 	mayHaveSkipped := t.Index < InspectedTrials && t.Task.Trainer == "" && t.Task.SavedFunctionDir() == ""
-	if mayHaveSkipped && sweeps.LikelyObjective(printed).Name == "" {
+	if mayHaveSkipped && !sweeps.HasCurve(unlisted) && sweeps.LikelyObjective(printed).Name == "" {
 		firstHints = []string{sweeps.EarlierRunHint(t.Index, t.output(exec.Stdout), t.output(exec.Stderr))}
 	}
-	return problem + sweeps.DescribeMissingMetric(objective, reported, fmt.Sprintf("%s/%d", t.Task.Sweep, t.Index), firstHints...)
+	return problem + sweeps.DescribeMissingMetric(objective, sweeps.SortedByRelevance(reported), fmt.Sprintf("%s/%d", t.Task.Sweep, t.Index), firstHints...)
 }
