@@ -25,6 +25,8 @@ type PrintedCurve struct {
 	Lines  []PrintedLine // only of the objective
 	// MeanInputs are the values that a rule with `mean` has averaged.
 	MeanInputs []float64
+	// AtStartup says that it has one value, which follows no value of a listed metric on its stream.
+	AtStartup bool
 	// BeforeObjective says that its only value precedes all values of the objective on its stream.
 	BeforeObjective bool
 	Counted         bool // as in [PrintedForm]

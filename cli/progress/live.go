@@ -2,7 +2,6 @@ package progress
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -108,9 +107,9 @@ func trialLines(list []*sweeps.Trial, file *spec.Spec, names []string, at time.T
 			row[0] += fmt.Sprintf(" (attempt %d)", t.Attempts())
 		}
 		step, metric, speed := "", "", ""
-		if len(t.Metrics) > 0 {
+		if last := formatLastValue(t, file); last != "" {
 			step = "step " + LastStep(t)
-			metric = "last " + formatLastValue(t, file)
+			metric = "last " + last
 			speed = formatSpeed(t, at)
 		}
 		rows = append(rows, append(row, metric, step, console.Duration(t.Duration(at)), speed))
@@ -170,7 +169,7 @@ func longestCurveLength(t *sweeps.Trial) int64 {
 }
 
 // formatLastValue returns the last value of the objective, or of each goal if there are several. Without an objective it is
-// the most relevant metric.
+// the most relevant curve or score. It is empty while the script may have printed only its options.
 func formatLastValue(t *sweeps.Trial, file *spec.Spec) string {
 	var goals []string
 	for _, goal := range file.ParetoObjectives() {
@@ -181,15 +180,14 @@ func formatLastValue(t *sweeps.Trial, file *spec.Spec) string {
 	if len(goals) > 0 {
 		return strings.Join(goals, ", ")
 	}
-	name := file.Objective.Name
-	s, ok := t.Metrics[name]
-	if !ok {
-		for _, n := range sweeps.SortedByRelevance(slices.Collect(maps.Keys(t.Metrics))) {
-			name, s = n, t.Metrics[n]
-			break
+	for _, name := range append([]string{file.Objective.Name}, sweeps.CurvesFirst(t.Metrics)...) {
+		s, has := t.Metrics[name]
+		isResult := name == file.Objective.Name || file.NamesMetric(name) || s.IsCurve() || sweeps.ClassifyName(name) >= sweeps.NamesQuantity
+		if has && isResult {
+			return name + " " + results.FormatSignificant(s.Last, 4)
 		}
 	}
-	return name + " " + results.FormatSignificant(s.Last, 4)
+	return ""
 }
 
 // progressBar is a progress bar of n cells.

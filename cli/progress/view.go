@@ -214,7 +214,7 @@ func (v *logView) printLineIfDue(p *sweeps.Progress, at time.Time) {
 	if best := v.bestSoFar().String(); best != "" && !p.WithholdsWinner() {
 		line += ", best " + best
 	}
-	if i := slices.IndexFunc(p.Running, func(t *sweeps.Trial) bool { return len(t.Metrics) > 0 }); i >= 0 && p.Begun == 1 {
+	if i := slices.IndexFunc(p.Running, func(t *sweeps.Trial) bool { return formatLastValue(t, v.f.Spec) != "" }); i >= 0 && p.Begun == 1 {
 		line += fmt.Sprintf("; trial %d is at %s", p.Running[i].Index, formatLastValue(p.Running[i], v.f.Spec))
 	}
 	if paused {

@@ -86,3 +86,22 @@ func TestOutagesAndSecondChancesAreAnnouncedOnce(t *testing.T) {
 		t.Errorf("the progress lacks the wait:\n%s", &stderr)
 	}
 }
+
+func TestOptionsAreNoProgress(t *testing.T) {
+	trial := &sweeps.Trial{Metrics: map[string]sweeps.Summary{}}
+	for _, c := range []struct {
+		metric string
+		values sweeps.Summary
+		want   string
+	}{
+		{"valInterval", sweeps.Summary{Count: 1, Last: 60}, ""},
+		{"lambd", sweeps.Summary{Count: 2, Last: 0.95}, ""},
+		{"val_f1", sweeps.Summary{Count: 1, Last: 0.5}, "val_f1 0.5"},
+		{"elbo", sweeps.Summary{Count: 2, Min: 1, Max: 2, Last: 2}, "elbo 2"},
+	} {
+		trial.Metrics[c.metric] = c.values
+		if got := formatLastValue(trial, testFile(t, "").Spec); got != c.want {
+			t.Errorf("after %s, the trial is at %q, want %q", c.metric, got, c.want)
+		}
+	}
+}

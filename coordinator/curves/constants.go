@@ -7,13 +7,14 @@ import (
 	"swath/sweeps"
 )
 
-// markConstants sets IsConstant in a sweep's catalog. It reads only stored summaries, because parsing every trial's output would be too slow.
-// A trial without them leaves the question open, and then nothing is marked.
-func (v View) markConstants(id sweeps.SweepID, catalog sweeps.MetricCatalog) error {
+// markConstants sets IsConstant in the catalog of a trial. It reads only stored summaries, because parsing every trial's output would be too slow.
+// A trial without them leaves the question open, and then nothing is marked. A constant that is printed at the start is a setting, unless its
+// name suggests a score.
+func (v View) markConstants(of *sweeps.Trial, catalog sweeps.MetricCatalog) error {
 	var constants map[string]sweeps.Summary // nil until the first trial
 	var readErr error
 	hasUnlisted, configurations, seen := v.HasUnlisted(), v.file.Configurations(), map[string]bool{}
-	err := v.c.store.Trials(id, 0, func(t *sweeps.Trial) bool {
+	err := v.c.store.Trials(of.Sweep, 0, func(t *sweeps.Trial) bool {
 		if t.State != sweeps.TrialFinished || t.IsDiscarded() {
 			return true
 		}
@@ -34,6 +35,9 @@ func (v View) markConstants(id sweeps.SweepID, catalog sweeps.MetricCatalog) err
 	for i, m := range catalog {
 		isReported := hasUnlisted && !m.Unlisted
 		catalog[i].IsConstant = constants[m.Name].Count > 0 && len(seen) > 1 && !isReported && !v.file.NamesMetric(m.Name)
+		if catalog[i].IsConstant && sweeps.ClassifyName(m.Name) <= sweeps.NamesNothing && v.printedMetrics(of).atStartup[m.Name] {
+			catalog[i].Kind = sweeps.MetricSetting
+		}
 	}
 	return cmp.Or(readErr, err)
 }

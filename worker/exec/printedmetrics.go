@@ -238,7 +238,7 @@ func SurveyOutput(rules []sweeps.MetricRule, open func(stream string) io.Reader,
 		curve := sweeps.PrintedCurve{Metric: c.Metric, Unit: c.Source.Unit, Points: sweeps.ThinEvenly(points, step), Final: c.Final, Epochs: c.Epochs}
 		curve.TooManyNames = c.TooManyNames
 		curve.MeanInputs = c.Source.MeanInputs()
-		curve.BeforeObjective = c.ValuesAfter > 0
+		curve.AtStartup, curve.BeforeObjective = c.Startup, c.ValuesAfter > 0
 		curve.Counted = len(points) > 0 && points[len(points)-1].Step != c.Source.Step
 		for i, at := range c.Places {
 			line := sweeps.PrintedLine{Point: points[i], Text: at.Line, Stream: string(Stderr), End: at.End}
