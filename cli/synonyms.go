@@ -69,7 +69,7 @@ func flagError(cmd *cobra.Command, err error) error {
 	}
 	if m := unknownFlag.FindStringSubmatch(err.Error()); m != nil && cmd.Flags().Lookup("set") != nil {
 		key := strings.ReplaceAll(m[1], "-", "_")
-		if isFlag := cmd.Flags().Lookup(strings.ReplaceAll(key, "_", "-")) != nil; spec.IsKey(key) && !isFlag {
+		if isFlag := cmd.Flags().Lookup(strings.ReplaceAll(key, "_", "-")) != nil; spec.IsKey(key) && !isFlag && flagSynonyms[key] == "" {
 			return fmt.Errorf("%w\nhint: `%s` is a key of the sweep file, so write it there; for an option of your script, use --set", err, key)
 		}
 	}
@@ -88,7 +88,7 @@ var flagSynonyms = map[string]string{
 	"top": "limit", "n": "limit", "head": "limit", "max": "limit", "count": "limit",
 	"by": "group-by", "filter": "where", "query": "where", "order": "sort", "order-by": "sort", "sort-by": "sort", "fields": "columns", "select": "columns",
 	"tail": "follow", "force": "yes", "y": "yes", "parallel": "slots", "jobs": "slots", "j": "slots", "workers": "slots",
-	"J": "ssh-option", "trials": "run-cap", "n-trials": "run-cap",
+	"J": "ssh-option", "trials": "run-cap", "n-trials": "run-cap", "metric": "maximize", "objective": "maximize", "goal": "maximize",
 }
 
 // unknownFlag matches the flag library's message about an unknown flag.

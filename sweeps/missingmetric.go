@@ -22,7 +22,7 @@ func DescribeMissingMetric(metric string, others []string, trial string, firstHi
 	case strings.HasPrefix(metric, UsagePrefix+".") && likely == "":
 		return fmt.Sprintf("; hint: of the system metrics, a sweep file can name only %s and %s", MeasuredMemory, MeasuredGPUMemory)
 	case likely != "":
-		return fmt.Sprintf(", but reported %s; hint: if you mean %[1]s, write that name in the sweep file", likely)
+		return fmt.Sprintf(", but reported %s; hint: if you mean %[1]s, correct the objective's name", likely)
 	case len(others) == 0:
 		return fmt.Sprintf(": no number with exactly this name is in its output or in a file that it wrote; hint: %s: `swath logs %s`; hint: %s",
 			strings.Join(append(firstHints, "compare the name with the output"), "; hint: "), trial, ReportFileHint(metric))

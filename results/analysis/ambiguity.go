@@ -18,7 +18,7 @@ func AmbiguityText(sweep, objective string, derived bool, candidates sweeps.Obje
 		return fmt.Sprintf("\nbest trial: in doubt, because an input of %s is ambiguous. Choose one as the warning says, and run the file again\n", tabular.Clean(objective))
 	}
 	if name := candidates.LikelyName(objective); name != "" {
-		return fmt.Sprintf("\nbest trial: in doubt, because no trial printed %s\nhint: if you mean %s, write that name in the sweep file, and run it again\n", tabular.Clean(objective), name)
+		return fmt.Sprintf("\nbest trial: in doubt, because no trial printed %s\nhint: if you mean %s, correct the objective's name, and run the sweep again\n", tabular.Clean(objective), name)
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "\nbest trial: in doubt, because %s is ambiguous. Candidates:\n", tabular.Clean(objective))

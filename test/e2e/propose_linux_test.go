@@ -56,7 +56,7 @@ func TestRunOfAProgram(t *testing.T) {
 		t.Fatalf("files were written: %v", files)
 	}
 	harness.RunInProcessWithStdin(t, answering(t, "y"), "run", "train.py", "--home", home, "--set", "width=4", "--http", "off").Want(t, 0).
-		WantStdout(t, "best trial: 2 ").WantStderr(t, "the objective is to maximize val_acc; to use another one, change `metric` in train-2.yaml")
+		WantStdout(t, "best trial: 2 ").WantStderr(t, "the objective is to maximize val_acc; to use another one, pass --maximize or --minimize, or change `metric` in train-2.yaml")
 	written, err := os.ReadFile("train-2.yaml")
 	if err != nil || !strings.Contains(string(written), "\nmetric: {name: val_acc, goal: maximize}\n") || !strings.Contains(string(written), "width: {value: 4}") ||
 		!strings.Contains(string(written), "\nbaseline: defaults") {

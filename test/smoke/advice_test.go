@@ -30,7 +30,7 @@ open("model.pt", "w").write(str(lr))
 		cmd := exec.Command("env", append([]string{"HOME=" + t.TempDir(), "SWATH_HOME=" + t.TempDir(), harness.TestBinary(t)}, args...)...)
 		cmd.Dir = p.dir // a project that is the user's home gets a note
 		o := harness.StartCommand(t, cmd, args).Wait().Want(t, 0).WantStdout(t, "best trial").
-			WantStderr(t, "the objective is to maximize val_acc; to use another one, change `metric` in train.yaml\n")
+			WantStderr(t, "the objective is to maximize val_acc; to use another one, pass --maximize or --minimize, or change `metric` in train.yaml\n")
 		const opening = "saved the sweep as train.yaml; edit it to change the search\n" +
 			"outputs: these files of yours are hidden from the trials: model.pt\ntrain: "
 		if !strings.HasPrefix(o.Err, opening) {

@@ -77,7 +77,8 @@ func TestErrorsNameTheirFlag(t *testing.T) {
 	for line, want := range map[string]string{
 		"plan @vit-patch-size --set patch_size=2,4":  "with --set patch_size=2,4: error",
 		"run @quickstart --vary lr=1,2":              "--vary needs a command, not a sweep file",
-		"run --metric loss --vary lr=1,2 -- sh t.sh": "`metric` is a key of the sweep file",
+		"run --metric loss --vary lr=1,2 -- sh t.sh": "--maximize",
+		"run --method tpe --vary lr=1,2 -- sh t.sh":  "`method` is a key of the sweep file",
 		"run --vary lr=1, 2 -- sh t.sh":              "--vary takes its values in one word",
 	} {
 		p.swath(line).Want(t, 2).WantStderr(t, want)
