@@ -158,7 +158,8 @@ func fileStem(program string) string {
 // so that they are numbered in one sequence.
 func unusedSweepFile(program string) (file, name string) {
 	stem := fileStem(program)
-	if file = unusedFileName(stem, ".yaml"); file != stem+".yaml" {
+	file = unusedFileName(stem, ".yaml")
+	if file != stem+".yaml" {
 		name = sweeps.SanitizeName(stem)
 	}
 	return file, name

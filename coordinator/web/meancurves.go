@@ -16,8 +16,9 @@ import (
 // their bands.
 type meansHeader struct {
 	Means          []meanHeader `json:"means"`
-	MatchingTrials int          `json:"of"`   // the trials that match; of many, some are chosen at random
-	OmittedTrials  int          `json:"left"` // finished trials that count in no mean
+	MatchingTrials int          `json:"of"`             // the trials that match; of many, some are chosen at random
+	OmittedTrials  int          `json:"left"`           // finished trials that count in no mean
+	Note           string       `json:"note,omitempty"` // which trials count after an edit of a constant
 }
 
 type meanHeader struct {
@@ -52,6 +53,7 @@ func (s *Server) serveMeanCurves(w http.ResponseWriter, r *http.Request, c *coor
 		spread = figures.Quartiles
 	}
 	header := meansHeader{Means: []meanHeader{}, MatchingTrials: matching}
+	rows, header.Note = results.LatestTrials(d.file, rows, r.Form["by"]...)
 	var steps, values, low, high []float64
 	for _, group := range (figures.Data{File: d.file, Rows: rows}).Groups(r.Form["by"]) {
 		m := spread.Mean(d.file.Configurations(), group, points)

@@ -41,9 +41,9 @@ labels: {lr: Learning rate, loss: {text: Loss, unit: "%", factor: 100}}
 
 // site serves the dashboard of a coordinator that has a sweep of six trials: the first four finished, one
 // failed, one was never started.
-func site(t *testing.T) (*httptest.Server, *coordinator.Coordinator) {
+func site(t *testing.T, adjust ...func(dispatch.Changes)) (*httptest.Server, *coordinator.Coordinator) {
 	t.Helper()
-	c := sixTrials(t)
+	c := sixTrials(t, adjust...)
 	pages := web.New(optionsFor(c))
 	server := httptest.NewServer(pages)
 	t.Cleanup(func() {
@@ -60,7 +60,7 @@ func optionsFor(c *coordinator.Coordinator) web.Options {
 	}
 }
 
-func sixTrials(t *testing.T) *coordinator.Coordinator {
+func sixTrials(t *testing.T, adjust ...func(dispatch.Changes)) *coordinator.Coordinator {
 	t.Helper()
 	store, metrics, logs := storetest.NewMem(), &storetest.MemMetrics{}, &storetest.MemLogs{}
 	begun := time.Now().Add(-time.Hour)
@@ -105,6 +105,9 @@ func sixTrials(t *testing.T) *coordinator.Coordinator {
 		if _, err := logs.Append(trial.LatestAttempt(), "stdout", 0, []byte("hello\n")); err != nil {
 			t.Fatal(err)
 		}
+	}
+	for _, change := range adjust {
+		change(changes)
 	}
 	blobs := saveModels(t, changes.Trials)
 	if err := store.Commit(changes); err != nil {
@@ -709,6 +712,18 @@ func TestMeansOfCurves(t *testing.T) {
 	at, want := header.Means[0].Points, 25.0/48+0.5
 	if got := []float64{column(0, at), column(1, at), column(2, at), column(3, at)}; math.Abs(got[1]-want) > 1e-9 || math.Abs(got[3]-got[2]-math.Sqrt2) > 1e-9 {
 		t.Errorf("step, mean and band are %v, want %v ± %v", got, want, math.Sqrt(0.5))
+	}
+}
+
+func TestMeansOfCurvesOmitTrialsWithAnOlderConstant(t *testing.T) {
+	server, _ := site(t, func(c dispatch.Changes) {
+		c.Sweeps[0].Versions = []sweeps.Version{{Source: []byte(strings.Replace(file, "</script><b>", "test", 1)), Next: 1, StartedTrials: 1}}
+		c.Trials[0].Params["note"] = "test"
+	})
+	_, body := call(t, server, http.MethodGet, "/api/sweeps/shapes/means?metric=loss&by=lr", "", nil)
+	header := string(body[4 : 4+binary.LittleEndian.Uint32(body)])
+	if !strings.Contains(header, `"trials":[1]`) || !strings.Contains(header, "because the sweep file was edited") {
+		t.Errorf("the header is %s, want a mean of trial 1 alone, and the reason", header)
 	}
 }
 

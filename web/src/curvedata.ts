@@ -229,6 +229,7 @@ export interface MeanCurves<M = MeanCurve> {
   means: M[]
   of: number // the trials that match; of many, some are chosen at random
   left: number // finished trials that count in no mean
+  note?: string // which trials count after an edit of a constant
 }
 
 // loadDisplayScaledMeans asks the coordinator for mean curves, which are the same in figures and reports. They are

@@ -433,6 +433,7 @@ export function Curves({
           (lost > 0
             ? ` ${formatCount(lost, 'trial')} diverged${by ? ' or ended early (excluded from the means)' : ' (marked with a cross)'}.`
             : '') +
+          (by && means.current.note ? ` ${means.current.note}.` : '') +
           (downsampled ? ' Long curves are downsampled, keeping their extremes.' : '')
       }
     />

@@ -35,14 +35,16 @@ func planNewSearch(ctx context.Context, cl *home.Client, f *sweepfile.File, st *
 	if protocol, err := cl.CoordinatorProtocol(ctx); err != nil || protocol < wire.Protocol {
 		return nil, "", err
 	}
-	if obstacle = cmp.Or(describeEarlyEnd(f.Spec, st, t), describeOtherInputs(ctx, cl, f, st)); obstacle != "" {
+	obstacle = cmp.Or(describeEarlyEnd(f.Spec, st, t), describeOtherInputs(ctx, cl, f, st))
+	if obstacle != "" {
 		return nil, obstacle, nil
 	}
 	var trials []*sweeps.Trial
 	if err := cl.Trials(ctx, string(st.ID), func(t *sweeps.Trial) bool { trials = append(trials, t); return true }); err != nil {
 		return nil, "", err
 	}
-	if obstacle = describeWinnerOutside(ctx, cl, f, t, trials); obstacle != "" {
+	obstacle = describeWinnerOutside(ctx, cl, f, t, trials)
+	if obstacle != "" {
 		return nil, obstacle, nil
 	}
 
