@@ -9,7 +9,9 @@ import (
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/sweepfile"
+	"swath/internal/fileio"
 	"swath/internal/plural"
+	"swath/internal/suggest"
 	"swath/proto/wire"
 	"swath/sweeps"
 	"swath/sweeps/spec"
@@ -35,15 +37,12 @@ func planNewSearch(ctx context.Context, cl *home.Client, f *sweepfile.File, st *
 	if protocol, err := cl.CoordinatorProtocol(ctx); err != nil || protocol < wire.Protocol {
 		return nil, "", err
 	}
-	obstacle = cmp.Or(describeEarlyEnd(f.Spec, st, t), describeOtherInputs(ctx, cl, f, st))
-	if obstacle != "" {
-		return nil, obstacle, nil
-	}
 	var trials []*sweeps.Trial
 	if err := cl.Trials(ctx, string(st.ID), func(t *sweeps.Trial) bool { trials = append(trials, t); return true }); err != nil {
 		return nil, "", err
 	}
-	obstacle = describeWinnerOutside(ctx, cl, f, t, trials)
+	obstacle = cmp.Or(describeEarlyEnd(f.Spec, st, t), describeOtherSettings(f, st, t), describeOtherInputs(ctx, cl, f, st, trials),
+		describeWinnerOutside(ctx, cl, f, t, trials))
 	if obstacle != "" {
 		return nil, obstacle, nil
 	}
@@ -79,15 +78,28 @@ func describeEarlyEnd(file *spec.Spec, st *sweeps.SweepStatus, t Target) string 
 	return ""
 }
 
+// searchKeys are the keys that a line writes for its search.
+var searchKeys = []string{"name", "parameters", "baseline", "metric", "metrics", "run_cap", "time_limit"}
+
+// describeOtherSettings names the settings in which another file differs from the sweep's own; "" for none. A later line lacks those that the
+// user has added to the first line's file, and must not take them from the sweep.
+func describeOtherSettings(f *sweepfile.File, st *sweeps.SweepStatus, t Target) string {
+	keys := slices.DeleteFunc(slices.Clone(t.change.Keys), func(key string) bool { return slices.Contains(searchKeys, key) })
+	if len(keys) == 0 || fileio.SameFile(sweepfile.PathOf(st.Sweep), f.Path) || f.Path == st.File {
+		return ""
+	}
+	return fmt.Sprintf("%s does not have the %s of %s", f.DisplayName(), plural.List(keys), st.File)
+}
+
 // describeOtherInputs says why the results of new trials may not be comparable with a sweep's; "" if nothing suggests that.
-func describeOtherInputs(ctx context.Context, cl *home.Client, f *sweepfile.File, st *sweeps.SweepStatus) string {
+func describeOtherInputs(ctx context.Context, cl *home.Client, f *sweepfile.File, st *sweeps.SweepStatus, trials []*sweeps.Trial) string {
 	if change := f.DescribeCodeOrDataChange(ctx, cl, st.Sweep); change != "" {
 		return "it " + change
 	}
 	if st.AllWarnings.MixedResultsError(st.Name) != nil {
 		return "its results are mixed"
 	}
-	return f.DescribeUncomparableInputs(ctx, cl, st.Sweep)
+	return f.DescribeUncomparableInputs(ctx, cl, st.Sweep, trials)
 }
 
 // describeWinnerOutside names a trial that the file does not have, and that could win; "" for none. With another objective, or without one
@@ -98,9 +110,10 @@ func describeWinnerOutside(ctx context.Context, cl *home.Client, f *sweepfile.Fi
 	}
 	if best, err := cl.FindTrials(ctx, string(t.ID)+"/best"); err == nil && !t.change.ChangesObjective {
 		winner := best[0]
-		parent := slices.IndexFunc(trials, func(trial *sweeps.Trial) bool { return trial.Index == winner.Origin.Parent })
-		if winner.Origin.Kind == sweeps.OriginRepeated && parent >= 0 { // the file need not list an added seed
-			winner = trials[parent]
+		for _, trial := range slices.Backward(trials) { // the file need not have an added seed, or a longer training
+			if winner.Origin.Kind != "" && trial.Index == winner.Origin.Parent {
+				winner = trial
+			}
 		}
 		if isOutside(winner) {
 			return fmt.Sprintf("its winner, trial %d, is outside the new search space", best[0].Index)
@@ -118,18 +131,27 @@ func describeWinnerOutside(ctx context.Context, cl *home.Client, f *sweepfile.Fi
 func (a *Runner) beginNewSearch(ctx context.Context, cl *home.Client, f *sweepfile.File, t Target, st *sweeps.SweepStatus) error {
 	a.Note("%s continues after its %s, with the changes to %s; after a change of data or packages, start afresh with --name",
 		t.Name, console.TrialCount(st.TrialsBeforeSearch), t.describeChangedKeys())
-	if err := a.resendChangedFiles(ctx, cl, f, t, st); err != nil {
+	if err := a.resendChangedFiles(ctx, cl, f, t, st); err != nil || st.State.Terminal() {
 		return err
 	}
-	st, _, err := cl.Rerun(ctx, string(t.ID), sweeps.Rerun{Indices: t.unfinishedTrials, Unstarted: true})
-	if err != nil || st.State.Terminal() {
-		return err
-	}
-	_, err = cl.Resume(ctx, string(t.ID))
+	_, err := cl.Resume(ctx, string(t.ID))
 	return err
 }
 
 // describeChangedKeys lists the keys in which the file differs from the sweep, except those that differ with every new search.
 func (t Target) describeChangedKeys() string {
 	return plural.List(slices.DeleteFunc(slices.Clone(t.change.Keys), func(key string) bool { return key == "name" || key == "run_cap" }))
+}
+
+// checkSpelling refuses an objective that no trial of a sweep has, if they have a metric with a similar name. A new sweep would not have it either.
+func checkSpelling(ctx context.Context, cl *home.Client, sw *sweeps.Sweep, objectives []string) error {
+	trials := func(visit func(*sweeps.Trial) bool) error { return cl.ExportTrials(ctx, sw.ID, true, visit) }
+	choice, _ := sweeps.ChooseObjective(trials, false) // after an error, no name is similar
+	for _, name := range objectives {
+		if near := suggest.Closest(name, choice.Printed); near != "" && !slices.Contains(choice.Printed, name) {
+			return fmt.Errorf("%w: the trials of %s have no value of %s; did you mean %s?\nhint: correct the objective's name, or start a new sweep with --name",
+				sweeps.ErrInvalid, sw.Name, name, near)
+		}
+	}
+	return nil
 }

@@ -1,7 +1,6 @@
 package sweepfile
 
 import (
-	"cmp"
 	"context"
 	"os"
 	"path/filepath"
@@ -15,7 +14,7 @@ import (
 
 // DescribeUncomparableInputs says which other script, config or unlisted data may give new trials other results than a sweep's; "" for none.
 // [File.DescribeCodeOrDataChange] covers the code version and the key data.
-func (f *File) DescribeUncomparableInputs(ctx context.Context, cl *home.Client, sw *sweeps.Sweep) string {
+func (f *File) DescribeUncomparableInputs(ctx context.Context, cl *home.Client, sw *sweeps.Sweep, trials []*sweeps.Trial) string {
 	record, _ := cl.SourceText(ctx, sw.ID) // a sweep need not have one
 	differences, err := cl.CompareCode(ctx, sw.ID, f.sourceText(record))
 	if err != nil {
@@ -24,11 +23,17 @@ func (f *File) DescribeUncomparableInputs(ctx context.Context, cl *home.Client, 
 	if record.ID != "" && len(differences) > 0 {
 		return differences[0].Problem
 	}
-	// No record describes unlisted data. What changed while the trials ran is probably their cache, or their download.
-	since := cmp.Or(sw.Ended, sw.Created)
+	// No record describes unlisted data. What changed while a trial ran is probably its cache, or its download.
+	isUsersChange := func(at time.Time) bool {
+		const reportDelay = 100 * time.Millisecond // by which the recorded start of an attempt may follow its first write
+		wasRunning := func(a sweeps.PastAttempt) bool {
+			return !a.Started.IsZero() && at.After(a.Started.Add(-reportDelay)) && !at.After(a.Ended)
+		}
+		return at.After(sw.Created) && !slices.ContainsFunc(trials, func(t *sweeps.Trial) bool { return slices.ContainsFunc(t.AllAttempts(), wasRunning) })
+	}
 	for _, name := range withoutNestedPaths(f.namedInputs()) {
 		isRecorded := slices.ContainsFunc(record.Files, func(file sweeps.SourceFile) bool { return file.Path == name && file.Role != sweeps.FileOfSnapshot })
-		if !isRecorded && hasChangedSince(f.projectPath(name), since) {
+		if !isRecorded && hasChange(f.projectPath(name), isUsersChange) {
 			return name + " has changed"
 		}
 	}
@@ -38,9 +43,9 @@ func (f *File) DescribeUncomparableInputs(ctx context.Context, cl *home.Client, 
 // maxInspectedFiles bounds the wait for a large dataset. Adding or removing a deeper file still changes its directory.
 const maxInspectedFiles = 20_000
 
-// hasChangedSince reports whether a path was replaced after a time, or one of its least deeply nested files was written.
-func hasChangedSince(root string, since time.Time) bool {
-	if changed, err := fileio.ChangeTime(root); err != nil || changed.After(since) {
+// hasChange reports whether a path was replaced at a time that counts, or one of its least deeply nested files was written at one.
+func hasChange(root string, counts func(time.Time) bool) bool {
+	if changed, err := fileio.ChangeTime(root); err != nil || counts(changed) {
 		return true
 	}
 	queue := []string{root}
@@ -49,7 +54,7 @@ func hasChangedSince(root string, since time.Time) bool {
 		if err != nil {
 			continue // such as a dangling link
 		}
-		if info.ModTime().After(since) && (info.IsDir() || info.Mode().IsRegular()) {
+		if (info.IsDir() || info.Mode().IsRegular()) && counts(info.ModTime()) {
 			return true
 		}
 		if info.IsDir() && len(queue) < maxInspectedFiles {

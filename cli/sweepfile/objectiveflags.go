@@ -76,7 +76,7 @@ func (a *Loader) withChosenObjective(source []byte, earlier earlierWork, opt Opt
 			}
 			a.Note("the objective is to %s, as in %s", plural.List(goals), earlier.rankedSweep)
 		}
-		if err == nil && (opt.objectives == nil || slices.Equal(opt.objectives, r.Spec.Objectives())) {
+		if err == nil {
 			source = inherited
 		}
 	}

@@ -10,31 +10,36 @@ import (
 
 // WithObjectives returns a sweep file with other objectives, or the same file for none. The rules for reading them stay.
 func WithObjectives(source []byte, objectives []sweeps.Objective) []byte {
-	keys := topLevelValues(source)
 	if len(objectives) == 0 {
 		return source
 	}
-	if len(objectives) == 1 {
-		if metrics := flowStyleCopy(keys["metrics"]); keys["metric"] == nil && slices.ContainsFunc(metrics.Content, hasGoal) {
-			setGoals(metrics, nil)
-			source = withTopLevelKey(source, "metrics", marshalNode(metrics))
-		}
-		return WithObjective(source, objectives[0])
-	}
-
-	// Several objectives are the entries of metrics that have a goal, in their order, in a file without the key metric.
-	var others []*yaml.Node
+	keys := topLevelValues(source)
+	var others []*yaml.Node // the entries of metrics
 	if listed := keys["metrics"]; listed != nil {
 		others = itemsOf(flowStyleCopy(listed))
 	} else if HasEmptyMetricKey(source) {
 		others = []*yaml.Node{stringNode("all")}
 	}
-	if metric := flowStyleCopy(keys["metric"]); mappingValue(metric, "name") != nil {
+	metric := flowStyleCopy(keys["metric"])
+	name := mappingValue(metric, "name")
+	isOnlyObjective := len(objectives) == 1 && name != nil && name.Value == objectives[0].Name
+	if goal := mappingValue(metric, "goal"); isOnlyObjective && goal != nil && nearestGoal(goal.Value) != objectives[0].Goal {
 		deleteEntries(metric, "target")
+		source = withTopLevelKey(source, "metric", marshalNode(metric))
+	}
+	deleteEntries(metric, "target", "goal")
+	movesRules := name != nil && !isOnlyObjective && len(metric.Content) > 2
+	if movesRules {
 		others = append(others, metric)
 	}
+
+	// Several objectives are the first entries of metrics, which alone have a goal, in a file without the key metric.
+	front := objectives
+	if len(objectives) == 1 {
+		front = nil
+	}
 	metrics := &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
-	for _, o := range objectives {
+	for _, o := range front {
 		entry := flowStyleCopy(nil)
 		setEntry(entry, "name", stringNode(o.Name))
 		metrics.Content = append(metrics.Content, entry)
@@ -42,8 +47,17 @@ func WithObjectives(source []byte, objectives []sweeps.Objective) []byte {
 	for _, item := range others {
 		mergeMetricEntry(metrics, item)
 	}
-	setGoals(metrics, objectives)
-	return withoutTopLevelKey(withTopLevelKey(source, "metrics", marshalNode(metrics)), "metric")
+	hadFront := keys["metric"] == nil && slices.ContainsFunc(others, hasGoal)
+	if front != nil || hadFront {
+		setGoals(metrics, front)
+	}
+	if front != nil || hadFront || movesRules {
+		source = withTopLevelKey(source, "metrics", marshalNode(metrics))
+	}
+	if front != nil {
+		return withoutTopLevelKey(source, "metric")
+	}
+	return WithObjective(source, objectives[0])
 }
 
 // setGoals gives the first entries of a list of metrics the goals of the objectives, and the others none.

@@ -17,11 +17,11 @@ func TestWithObjectives(t *testing.T) {
 		{"method: bayes\nmetric:  # open\n" + rest, false},
 		{"method: random\n" + rest, false},
 		{"method: bayes\nmetric: {name: loss, goal: minimize, target: 0.1, mean: true}\n" + rest, false},
-		{"method: bayes\nmetric:\n  name: acc\n  goal: minimize\n  mean: true\nmetrics: [loss]\n" + rest, true},
+		{"method: bayes\nmetric:\n  name: acc\n  goal: minimize\n  target: 0.1\n  mean: true\nmetrics: [loss]\n" + rest, true},
 		{"method: bayes\nmetrics: [{name: loss, goal: minimize}, {name: acc, goal: minimize, mean: true}, size]\n" + rest, true},
 		{`{"metric": {"name": "loss"}, "method": "random", "program": "t.py", "parameters": {"w": {"values": [1, 2]}}}`, false},
 	} {
-		for _, want := range [][]sweeps.Objective{{acc}, {acc, size}, {size, acc}} {
+		for _, want := range [][]sweeps.Objective{{acc}, {size}, {acc, size}, {size, acc}} {
 			source := WithObjectives([]byte(c.file), want)
 			s, err := Parse(source, "sweep.yaml")
 			if err != nil {

@@ -72,16 +72,18 @@ func TestAChangedSearchMayNeedANewSweep(t *testing.T) {
 	t.Parallel()
 	const first, wider = "--vary lr=0.001,0.1", "--vary lr=0.001,0.1,0.2"
 	for name, c := range map[string]struct{ option, change, flags, reason string }{
-		"the script":         {change: "echo >>train.py '# edited'", flags: wider, reason: "ran another version of the program"},
-		"another script":     {change: "echo >>plot.py '# edited'", flags: wider, reason: "plot.py changed"},
-		"data":               {change: "echo 2 >>data/rows.csv", flags: wider, reason: "data has changed"},
-		"data that is moved": {change: `mv data old && mv "$OUTSIDE/data" data`, flags: wider, reason: "data has changed"},
-		"data elsewhere":     {option: ` --data "$OUTSIDE/data"`, change: `echo 2 >>"$OUTSIDE/data/rows.csv"`, flags: wider, reason: "data has changed"},
-		"a constant":         {flags: wider + " --set epochs=2", reason: "differs from the sweep file of train"},
-		"the winner":         {flags: "--vary lr=0.1,0.2", reason: "its winner, trial 0, is outside the new search space"},
-		"another winner":     {flags: "--vary lr=0.001,0.2 --maximize agreement", reason: "its trial 1 could win"},
-		"no reuse":           {flags: wider + " --no-reuse", reason: "differs from the sweep file of train"},
-		"a call":             {flags: wider + " --call=", reason: "differs from the sweep file of train"},
+		"the script":                  {change: "echo >>train.py '# edited'", flags: wider, reason: "ran another version of the program"},
+		"another script":              {change: "echo >>plot.py '# edited'", flags: wider, reason: "plot.py changed"},
+		"data":                        {change: "echo 2 >>data/rows.csv", flags: wider, reason: "data has changed"},
+		"data that is moved":          {change: `mv data old && mv "$OUTSIDE/data" data`, flags: wider, reason: "data has changed"},
+		"data elsewhere":              {option: ` --data "$OUTSIDE/data"`, change: `echo 2 >>"$OUTSIDE/data/rows.csv"`, flags: wider, reason: "data has changed"},
+		"data before extend":          {change: "echo 2 >>data/rows.csv; sleep 0.2; swath extend train/best epochs=2 --fresh", flags: wider, reason: "data has changed"},
+		"a setting of the first file": {change: "echo 'timeout: 1h' >>train.yaml; swath run train.yaml", flags: wider, reason: "does not have the timeout of train.yaml"},
+		"a constant":                  {flags: wider + " --set epochs=2", reason: "differs from the sweep file of train"},
+		"the winner":                  {flags: "--vary lr=0.1,0.2", reason: "its winner, trial 0, is outside the new search space"},
+		"another winner":              {flags: "--vary lr=0.001,0.2 --maximize agreement", reason: "its trial 1 could win"},
+		"no reuse":                    {flags: wider + " --no-reuse", reason: "differs from the sweep file of train"},
+		"a call":                      {flags: wider + " --call=", reason: "differs from the sweep file of train"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -136,4 +138,31 @@ func TestSubmitContinuesOrNamesItsSweep(t *testing.T) {
 	sh.run(submit("--vary lr=0.1,0.2 -- python3 train.py")).Want(t, 0).WantStdout(t, "train: 2 trials")
 	sh.run(submit("--vary lr=0.1,0.2 -- python3 train.py --epochs 2")).Want(t, 0).WantStdout(t, "train-2: 2 trials")
 	sh.run(submit("--vary lr=0.1,0.2 -- python3 train.py --epochs 2")).Want(t, 0).WantStdout(t, "train-3: 2 trials")
+}
+
+func TestAnotherObjectiveKeepsWhatTheUserHas(t *testing.T) {
+	t.Parallel()
+	sh := newSearchProject(t)
+	sh.write("train.py", newSearchScript+`open(os.environ["SWATH_CHECKPOINT_DIR"] + "/model", "w").write(str(a.lr))`)
+	sh.write("s.yaml", `command: python3 train.py
+method: bayes
+run_cap: 6
+metric: {name: val_loss, goal: minimize}
+checkpoints: {keep_last: 0}
+baseline: {lr: 0.003}
+parameters: {lr: {min: 1e-6, max: 0.1, distribution: log_uniform_values}}
+`)
+	sh.run("swath run s.yaml").Want(t, 0).WantStdout(t, "best trial: 0 ")
+	sh.run("swath run s.yaml --maximize agrement").Want(t, 2).WantStderr(t, "did you mean agreement?")
+	sh.run("swath run s.yaml --maximize agreement").Want(t, 0).WantStdout(t, "s: 12 trials")
+	sh.run("swath checkpoints get s/0 --out first && cat first/model").Want(t, 0).WantStdout(t, "0.003")
+}
+
+func TestALineInheritsTheConstraintsOfAnotherObjective(t *testing.T) {
+	t.Parallel()
+	sh := newSearchProject(t)
+	sh.run(searchLine("--minimize val_loss --vary lr=0.001,0.003")).Want(t, 0)
+	sh.run("swath extend train/best epochs=2 --fresh && echo 'metric_constraints: [val_loss < 2]' >>train.yaml && swath run train.yaml").Want(t, 0)
+	sh.run(searchLine("--minimize val_loss --vary lr=0.001,0.003,0.1")).Want(t, 0).WantStderr(t, "train continues") // its winner is the extended trial
+	sh.run(searchLine("--maximize agreement --vary lr=0.001,0.003,0.1,3e-5")).Want(t, 0).WantStderr(t, "train continues").WantStdout(t, "best trial: 0 ")
 }
