@@ -179,7 +179,7 @@ func TestATieOfObjectivesLeavesTheSeedCheckAndTheRivalsModel(t *testing.T) {
 	p.write("t.yaml", "method: grid\nmetric:\ncheckpoints: {keep_last: 0}\ncommand: [sh, t.sh, '${a}', '${seed}']\nparameters: {a: {values: [2, 5, 7]}, seed: {value: 1}}\n")
 	o := p.swath("run t.yaml --slots 1").Want(t, 0).WantStderr(t, "val_auc prefers trial 0")
 	beforeNext, next, _ := strings.Cut(o.Err, "\nnext:")
-	if !strings.HasSuffix(beforeNext, "and run it again") || !strings.Contains(next, "swath extend t --best") {
+	if !strings.HasSuffix(beforeNext, "change `metric` in its file") || !strings.Contains(next, "swath extend t --best") {
 		t.Errorf("want the warning's hint, and then the seed check as the next step:\n%s", o.Err)
 	}
 	p.write("t.yaml", strings.Replace(p.read("t.yaml"), "val_acc", "val_auc", 1))
