@@ -173,8 +173,3 @@ func CurvesFirst(metrics map[string]Summary) []string {
 
 // IsCurve reports whether a metric has several values. Two equal ones may be an option that the script has printed twice.
 func (s Summary) IsCurve() bool { return s.Count > 2 || s.Min < s.Max }
-
-// HasCurve reports whether some metric is a curve, which shows that a script has trained.
-func HasCurve(metrics map[string]Summary) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(metrics)), Summary.IsCurve)
-}

@@ -2,6 +2,7 @@ package sweeps
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"unicode"
@@ -48,7 +49,12 @@ func LikelyName(metric string, names []string) string {
 	return closest
 }
 
-// EarlierRunHint is the first hint about a trial that has printed no score and no curve: many scripts skip their training if they find its results.
+// MayHaveSkippedTraining reports whether the metrics that a trial has printed include no curve and no score.
+func MayHaveSkippedTraining(printed map[string]Summary) bool {
+	return !slices.ContainsFunc(slices.Collect(maps.Values(printed)), Summary.IsCurve) && LikelyObjective(CurvesFirst(printed)).Name == ""
+}
+
+// EarlierRunHint is the first hint about a trial for which [MayHaveSkippedTraining] holds: many scripts skip their training if they find its results.
 func EarlierRunHint(trial int64, stdout, stderr []byte) string {
 	seen := fmt.Sprintf("trial %d printed nothing", trial)
 	for _, output := range [][]byte{stderr, stdout} { // stdout takes precedence

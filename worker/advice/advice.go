@@ -57,7 +57,7 @@ func (t *Trial) missingMetricHint() (hint sweeps.Hint) {
 	if len(t.ReadPosition.Report.Steps)+len(t.ReadPosition.Sources) > 0 || t.Index >= InspectedTrials || t.Task.Trainer != "" {
 		return hint
 	}
-	o := sweeps.LikelyObjective(sweeps.CurvesFirst(exec.UnlistedMetrics(t.Dir, t.Task.Metrics, t.Params, t.ReadPosition)))
+	o := sweeps.LikelyObjective(sweeps.CurvesFirst(exec.PrintedMetrics(t.Dir, t.Task.Metrics, t.Params)))
 	if o.Name == "" {
 		return hint
 	}
@@ -118,15 +118,15 @@ func (t *Trial) objectiveHint() string {
 			reported = append(reported, metric)
 		}
 	}
-	unlisted := exec.UnlistedMetrics(t.Dir, t.Task.Metrics, t.Params, t.ReadPosition)
-	printed := sweeps.CurvesFirst(unlisted)
-	if likely := sweeps.LikelyName(objective, printed); likely != "" {
-		reported = append(reported, likely)
-	}
+	reported = sweeps.SortedByRelevance(reported)
+	printed := exec.PrintedMetrics(t.Dir, t.Task.Metrics, t.Params)
+	candidates := slices.DeleteFunc(sweeps.CurvesFirst(printed), func(name string) bool { return name == objective || slices.Contains(reported, name) })
 	var firstHints []string
-	mayHaveSkipped := t.Index < InspectedTrials && t.Task.Trainer == "" && t.Task.SavedFunctionDir() == ""
-	if mayHaveSkipped && !sweeps.HasCurve(unlisted) && sweeps.LikelyObjective(printed).Name == "" {
-		firstHints = []string{sweeps.EarlierRunHint(t.Index, t.output(exec.Stdout), t.output(exec.Stderr))}
+	if sweeps.MayHaveSkippedTraining(printed) && sweeps.LikelyName(objective, candidates) == "" {
+		candidates = nil // they are probably the script's options
+		if t.Index < InspectedTrials && t.Task.Trainer == "" && t.Task.SavedFunctionDir() == "" {
+			firstHints = []string{sweeps.EarlierRunHint(t.Index, t.output(exec.Stdout), t.output(exec.Stderr))}
+		}
 	}
-	return problem + sweeps.DescribeMissingMetric(objective, sweeps.SortedByRelevance(reported), fmt.Sprintf("%s/%d", t.Task.Sweep, t.Index), firstHints...)
+	return problem + sweeps.DescribeMissingMetric(objective, append(reported, candidates...), fmt.Sprintf("%s/%d", t.Task.Sweep, t.Index), firstHints...)
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"swath/scrape"
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/sweeps/spec"
@@ -48,18 +49,46 @@ func TestTrialsWithoutAValue(t *testing.T) {
 		if err := os.WriteFile(exec.ReportFile(trial.Dir), []byte(c.reported), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		tail, err := exec.Follow(trial.Dir, trial.Task.Metrics).Tail(exec.Position{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		tail.Finish()
-		read, err := tail.Read(100)
-		if err != nil || tail.Close() != nil {
-			t.Fatal(err)
-		}
-		trial.ReadPosition = read.Next
+		readOutput(t, &trial)
 		if got := first(trial); got.Text != c.want {
 			t.Errorf("%q:\n got %s\nwant %s", c.printed, got.Text, c.want)
+		}
+	}
+}
+
+// readOutput reads all points of a trial, as its worker does.
+func readOutput(t *testing.T, trial *advice.Trial) {
+	t.Helper()
+	tail, err := exec.Follow(trial.Dir, trial.Task.Metrics).Tail(exec.Position{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	tail.Finish()
+	read, err := tail.Read(100)
+	if err != nil || tail.Close() != nil {
+		t.Fatal(err)
+	}
+	trial.ReadPosition = read.Next
+}
+
+func TestTheCorrectionOfAnObjectiveDoesNotDependOnListedMetrics(t *testing.T) {
+	const curves = "accuracy: 0.1\nepoch=1 score=0.1 reward=0.3\nepoch=2 score=0.2 reward=0.4\n"
+	for _, c := range []struct{ objective, printed, want string }{
+		{"val_ac", "epoch=1 val_acc=0.1\nepoch=2 val_acc=0.2\n", "but reported val_acc; hint: if you mean val_acc"},
+		{"auc", curves, "but reported reward, score, accuracy; hint: write one"},
+		{"kapa", "kappa: 0.5\n", "but reported kappa; hint: if you mean kappa"},
+		{"auc", "workers: 4\nfound model.pt\n", "skipped its training"},
+	} {
+		for _, listed := range [][]sweeps.MetricRule{nil, {{Name: scrape.Everything}}, {{Name: "val_acc"}, {Name: "score"}}} {
+			trial := printing(t, c.printed)
+			if err := os.WriteFile(filepath.Join(trial.Dir, "stderr"), nil, 0o600); err != nil {
+				t.Fatal(err)
+			}
+			trial.Task.Objective, trial.Task.Metrics = c.objective, append([]sweeps.MetricRule{{Name: c.objective}}, listed...)
+			readOutput(t, &trial)
+			if got := first(trial).Text; !strings.Contains(got, c.want) {
+				t.Errorf("%q with the rules %v:\n got %s\nwant %s", c.printed, listed, got, c.want)
+			}
 		}
 	}
 }

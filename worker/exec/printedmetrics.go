@@ -264,8 +264,8 @@ func SurveyOutput(rules []sweeps.MetricRule, open func(stream string) io.Reader,
 	return append(curves, settings...), err
 }
 
-// UnlistedMetrics returns the metrics that the attempt in a directory printed and that no rule reads, without its parameters.
-func UnlistedMetrics(attemptDir string, rules []sweeps.MetricRule, params sweeps.Params, read Position) map[string]sweeps.Summary {
+// PrintedMetrics returns the metrics that the attempt in a directory printed, whether or not a rule reads them, without its parameters.
+func PrintedMetrics(attemptDir string, rules []sweeps.MetricRule, params sweeps.Params) map[string]sweeps.Summary {
 	const maxBytes = 8 << 20
 	files := map[string]*os.File{}
 	for _, name := range []Stream{Stdout, Stderr} {
@@ -280,11 +280,11 @@ func UnlistedMetrics(attemptDir string, rules []sweeps.MetricRule, params sweeps
 	if err != nil {
 		return nil // the metrics with a rule were read
 	}
-	recorded, unlisted := read.choice(), map[string]sweeps.Summary{}
+	printed := map[string]sweeps.Summary{}
 	for _, c := range curves {
-		if _, param := params.Get(c.Metric); !param && !recorded.Has(c.Metric) && len(unlisted) < sweeps.MaxUnlisted {
-			unlisted[c.Metric] = sweeps.Summarize(c.Points)
+		if _, param := params.Get(c.Metric); !param && len(printed) < sweeps.MaxUnlisted {
+			printed[c.Metric] = sweeps.Summarize(c.Points)
 		}
 	}
-	return unlisted
+	return printed
 }
