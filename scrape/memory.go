@@ -19,17 +19,18 @@ type savedSource struct {
 
 // streamConventions are the parts of a scanState that outlast a process.
 type streamConventions struct {
-	Fractions bool        `json:"fractions,omitempty"`
-	Epochless bool        `json:"epochless,omitempty"`
-	Marks     decimalMark `json:"marks,omitempty"`
-	Block     string      `json:"block,omitempty"`
-	Fold      string      `json:"fold,omitempty"`
+	Fractions     bool        `json:"fractions,omitempty"`
+	Epochless     bool        `json:"epochless,omitempty"`
+	Marks         decimalMark `json:"marks,omitempty"`
+	Block         string      `json:"block,omitempty"`
+	Fold          string      `json:"fold,omitempty"`
+	BlockHasSteps bool        `json:"block_has_steps,omitempty"`
 	// FoldErrorBars says that single folds print a deviation.
 	FoldErrorBars bool `json:"fold_error_bars,omitempty"`
 }
 
 func (p *scanState) conventions() streamConventions {
-	return streamConventions{p.Fractions, p.Epochless, p.DecimalMark, p.Block, p.Fold, p.FoldErrorBars}
+	return streamConventions{p.Fractions, p.Epochless, p.DecimalMark, p.Block, p.Fold, p.BlockHasSteps, p.FoldErrorBars}
 }
 
 func (p *scanState) restoreConventions(h streamConventions) {
@@ -37,7 +38,8 @@ func (p *scanState) restoreConventions(h streamConventions) {
 	p.Epochless = h.Epochless
 	p.DecimalMark = h.Marks
 	p.Fold = h.Fold
-	p.beginBlock(h.Block)
+	p.BlockHasSteps = h.BlockHasSteps
+	p.beginBlock(h.Block, "", h.BlockHasSteps)
 	p.FoldErrorBars = h.FoldErrorBars
 }
 
@@ -55,7 +57,7 @@ func SaveMemory(readers [2]*Reader, rules []Rule, finished bool) (m Memory, clos
 	for i, r := range readers {
 		m.Streams[i] = r.last.Habits
 		if finished {
-			m.Streams[i].Block, m.Streams[i].Fold = "", ""
+			m.Streams[i].Block, m.Streams[i].Fold, m.Streams[i].BlockHasSteps = "", "", false
 		}
 	}
 	for metric, s := range readers[0].choice.Sources() {

@@ -92,6 +92,7 @@ func (s *Scanner) readStepAndPhases(line string) Step {
 			best, rank = Step{N: n, Says: how}, i
 		}
 	}
+	repeatsEpoch := epoch >= 0 && state.Epoch == epoch+1
 	if epoch >= 0 && !state.Fractions {
 		state.Epoch = epoch + 1
 	}
@@ -106,7 +107,7 @@ func (s *Scanner) readStepAndPhases(line string) Step {
 	}
 	s.lineHasStep = best.Says != noStep || hasEpoch
 	if s.lineHasStep {
-		state.BlockHasSteps = true
+		state.noteStepInBlock(repeatsEpoch)
 		state.Phase = 0 // no line of a block about an evaluation has a step of its own
 	}
 
