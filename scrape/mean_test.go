@@ -2,12 +2,15 @@ package scrape_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	"swath/scrape"
+	"swath/sweeps"
+	"swath/worker/exec"
 )
 
 // The mean of folds and repetitions counts if a rule says so.
@@ -76,6 +79,67 @@ func TestAMeanOfOneValue(t *testing.T) {
 	} {
 		if source := readMean(t, scrape.Rule{Name: "acc"}, printed); source.IsMeanOfOne() != want {
 			t.Errorf("%q: the inputs are %v of %d matches, want IsMeanOfOne to be %t", printed, source.MeanInputs(), source.Matches, want)
+		}
+	}
+}
+
+// printFolds prints a text for each value, in which $K is the fold and $V the value.
+func printFolds(text string, values ...float64) (printed string) {
+	for i, value := range values {
+		printed += strings.NewReplacer("$K", fmt.Sprint(i), "$V", fmt.Sprint(value)).Replace(text)
+	}
+	return printed
+}
+
+var foldTexts = []string{
+	"Fold $K\nclass 1: 12 of 20\nacc: $V\n",
+	"Fold $K acc: $V\n",
+	"Fold $K\nEpoch 0 acc: 0.01\nEpoch 1 acc: $V\n",
+	"Fold $K\nEpoch 1 acc: 0.01\nEpoch 2 acc: 0.02\nFold $K acc: $V\n",
+}
+
+func TestFoldsThatArePrintedAgain(t *testing.T) {
+	first, second := []float64{0.5, 0.9, 0.7}, []float64{0.2, 0.9, 0.4}
+	inputs := map[string][]float64{
+		"Epoch 1\n" + printFolds(foldTexts[1], first...) + "Epoch 2\n" + printFolds(foldTexts[1], second...): second,
+		printFolds(foldTexts[2], first...) + printFolds("Fold $K acc: $V\n", second...):                      second,
+	}
+	for _, text := range foldTexts {
+		inputs[printFolds(text, first...)+printFolds(text, second...)] = slices.Concat(first, second)
+	}
+	for printed, want := range inputs {
+		source := readMean(t, scrape.Rule{Name: "acc"}, printed)
+		if got := source.MeanInputs(); !slices.Equal(got, want) || source.HasExtraLastValue() {
+			t.Errorf("%q: the inputs are %v, in doubt: %t; want %v", printed, got, source.HasExtraLastValue(), want)
+		}
+	}
+}
+
+func TestAResumedScriptDoesNotRepeatItsFolds(t *testing.T) {
+	rules := [][]sweeps.MetricRule{{{Name: "acc", Mean: true}}}
+	for _, text := range foldTexts {
+		if got := curveOf(t, rules, false, printFolds(text, 1, 2), printFolds(text, 1, 2, 6)); !strings.HasSuffix(got, ":3") {
+			t.Errorf("%q: the curve is %s, want the mean 3", text, got)
+		}
+	}
+}
+
+func TestAValueAfterTheLastFold(t *testing.T) {
+	const after = "class 1: 12 of 20\nacc: 0.1\n"
+	plain, curves := printFolds(foldTexts[0], 0.5, 0.9, 0.7), printFolds(foldTexts[2], 0.5, 0.9, 0.7)
+	for printed, want := range map[string]bool{
+		plain + after:                     true,
+		curves + after:                    true,
+		plain + "acc: 0.7\n":              false,
+		plain + after + "mean acc: 0.7\n": false,
+		curves + "Epoch 2 acc: 0.8\n":     false,
+		printFolds("Fold $K\nacc: 0.3\nacc: $V\n", 0.5, 0.9) + "acc: 0.8\n": false,
+		printFolds("Fold $K\nacc: 0.3\nacc: $V\n", 0.3, 0.3, 0.9):           false,
+	} {
+		source := readMean(t, scrape.Rule{Name: "acc"}, printed)
+		hint := exec.AmbiguityHint("acc", *source).Text
+		if (hint != "") != want || (want && !strings.Contains(hint, `"acc: 0.1"`)) {
+			t.Errorf("%q: the warning is %q, want one: %t", printed, hint, want)
 		}
 	}
 }

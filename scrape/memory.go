@@ -3,6 +3,7 @@ package scrape
 import (
 	"fmt"
 	"hash/fnv"
+	"slices"
 )
 
 // Memory is what the readers of an attempt have learned about its output. A checkpoint stores it as JSON, so that the attempt that resumes
@@ -71,6 +72,10 @@ func SaveMemory(readers [2]*Reader, rules []Rule, finished bool) (m Memory, clos
 		// A trial that continues this one prints a closing summary too. Two summaries would be taken for a better curve.
 		if finished && s.Summary != nil && s.Summary.endsRun() {
 			s.Summary = nil
+		}
+		s.Parts = slices.Clone(s.Parts)
+		for i := range s.Parts { // a script that resumes may print its folds again, which is no repetition
+			s.Parts[i].Step = -1
 		}
 		s.Entry = s.Entry.withoutProcessTags()
 		s.Cadence = s.Cadence.forResume(finished)

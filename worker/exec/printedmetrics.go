@@ -182,12 +182,16 @@ func ParsePrintedMetrics(rules []sweeps.MetricRule, stdout, stderr io.Reader) (p
 }
 
 // AmbiguityHint returns a warning if the name of a metric matches several values of a table, a document or a run of records, or if
-// its mean has only one of several values.
+// its mean may have the wrong inputs.
 func AmbiguityHint(metric string, source scrape.Source) sweeps.Hint {
 	if source.IsMeanOfOne() {
 		return sweeps.Hintf(sweeps.WarnDoubt, "the metric %q matches %d values in the output, but its mean has only the one in %q; "+
 			"hint: select the folds' results with `read` under `metrics`, or set `last: true` instead of `mean` if that value is the result",
 			metric, source.Matches, source.First.Line)
+	}
+	if source.HasExtraLastValue() {
+		return sweeps.Hintf(sweeps.WarnDoubt, "the last fold has more values of the metric %q than the others, and its mean counts the one in %q; "+
+			"hint: if that is not the fold's result, select the folds' results with `read` under `metrics`, or print it under another name", metric, source.First.Line)
 	}
 	const maxNames = 10
 	names := source.MatchingNames(metric)
