@@ -13,8 +13,10 @@ import (
 var (
 	epochLabel = lazyregexp.New(`(?i)\bepoch\W+\d+`)
 	stepLabel  = lazyregexp.New(`(?i)\b(step|iter|iteration)\W+\d`)
-	meanLabel  = lazyregexp.New(`(?i)(\b|_)(mean|avg|average)(\b|_)`)
-	runLabel   = lazyregexp.New(`(?i)\b(fold|repetition|repeat|run|split|seed)\W+\d+`)
+	// meanLabel causes a warning, so it leaves out error bars and "overall", which the points of an ordinary curve have too.
+	meanLabel = lazyregexp.New(`(?i)(\b|_)(mean|avg|average)(\b|_)`)
+	// runLabel serves only to count runs. Unlike the title of a fold, it may be anywhere on a line, and labels no value.
+	runLabel = lazyregexp.New(`(?i)\b(fold|repetition|repeat|run|split|seed)\W+\d+`)
 	// evaluationEpisode matches a line whose count begins again with each evaluation, and not with another run.
 	evaluationEpisode = lazyregexp.New(`(?i)\b(eval|test|val)\w*\W*episode`)
 )
