@@ -81,8 +81,8 @@ func describeEarlyEnd(file *spec.Spec, st *sweeps.SweepStatus, t Target) string 
 // searchKeys are the keys that a line writes for its search.
 var searchKeys = []string{"name", "parameters", "baseline", "metric", "metrics", "run_cap", "time_limit"}
 
-// describeOtherSettings names the settings in which another file differs from the sweep's own; "" for none. A later line lacks those that the
-// user has added to the first line's file, and must not take them from the sweep.
+// describeOtherSettings names the settings in which another file differs from the sweep's own; "" for none. A later line may lack some
+// of the user's edits to the first line's file, and must not take them from the sweep.
 func describeOtherSettings(f *sweepfile.File, st *sweeps.SweepStatus, t Target) string {
 	keys := slices.DeleteFunc(slices.Clone(t.change.Keys), func(key string) bool { return slices.Contains(searchKeys, key) })
 	if len(keys) == 0 || fileio.SameFile(sweepfile.PathOf(st.Sweep), f.Path) || f.Path == st.File {

@@ -5,8 +5,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"swath/cli/home"
+	"swath/internal/plural"
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/sweeps/spec"
@@ -89,4 +91,25 @@ func chosenRanking(sw *sweeps.Sweep, file *spec.Spec, trials spec.TrialScan) []b
 		}
 	}
 	return source
+}
+
+// withSavedSettings returns a line's new file with the keys that the user has added to the script's last written one, such as outputs and data.
+func (a *Loader) withSavedSettings(source []byte, c *typedCommand) []byte {
+	latest, writtenAt := "", time.Time{}
+	for _, file := range c.savedFiles() {
+		if info, err := os.Stat(file); err == nil && info.ModTime().After(writtenAt) {
+			latest, writtenAt = file, info.ModTime()
+		}
+	}
+	earlier, _ := os.ReadFile(latest) // without one, nothing is inherited
+	inherited, keys := spec.WithSettingsOf(source, earlier)
+	if keys == nil {
+		return source
+	}
+	if _, err := resolve(latest, inherited, Options{NoCheck: true}); err != nil {
+		a.Note("note: the new sweep file lacks the %s of %s, which do not suit this line", plural.List(keys), latest)
+		return source
+	}
+	a.Note("the new sweep file keeps the %s of %s", plural.List(keys), latest)
+	return inherited
 }

@@ -92,17 +92,23 @@ func quoteWithHome(words []string) string {
 	return strings.Join(quoted, " ")
 }
 
-// findSavedFile returns the script's first sweep file in the current directory whose text matches; empty for none.
-func (c *typedCommand) findSavedFile(matches func(source []byte) bool) string {
+// savedFiles returns the script's sweep files in the current directory.
+func (c *typedCommand) savedFiles() (files []string) {
 	entries, _ := os.ReadDir(".") // then no file can be saved either
 	for _, e := range entries {
-		stem, isYAML := strings.CutSuffix(e.Name(), ".yaml")
-		if !isYAML || !IsNumberedName(stem, fileStem(c.script)) {
-			continue
+		if stem, isYAML := strings.CutSuffix(e.Name(), ".yaml"); isYAML && IsNumberedName(stem, fileStem(c.script)) {
+			files = append(files, e.Name())
 		}
-		source, _ := os.ReadFile(e.Name()) // an unreadable file has no comment
+	}
+	return files
+}
+
+// findSavedFile returns the first of the saved files whose text matches; empty for none.
+func (c *typedCommand) findSavedFile(matches func(source []byte) bool) string {
+	for _, file := range c.savedFiles() {
+		source, _ := os.ReadFile(file) // an unreadable file has no comment
 		if matches(source) {
-			return e.Name()
+			return file
 		}
 	}
 	return ""

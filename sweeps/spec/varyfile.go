@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
@@ -197,4 +198,22 @@ func (s *Spec) UntriedLineValues(trials []sweeps.Params) (assignments []string) 
 		return nil
 	}
 	return assignments
+}
+
+// keysOfOneLine belong to the search of the line that has saved them, or are inherited with the objective.
+var keysOfOneLine = []string{"name", "run_cap", "baseline", "include", "first", "zip", "metric", "metrics", "metric_constraints"}
+
+// WithSettingsOf returns a line's new file with the further keys of an earlier one, if that has the same command. added names them.
+func WithSettingsOf(source, earlier []byte) (_ []byte, added []string) {
+	own, other := topLevelValues(source), topLevelValues(earlier)
+	if !sameNode(own["command"], other["command"]) || bytes.HasPrefix(earlier, []byte("# "+GuessedSettingsComment)) {
+		return source, nil
+	}
+	for _, key := range keyNames {
+		isForOtherMethod := key == "checkpoints" && !sameNode(own["method"], other["method"]) // only a grid keeps all models
+		if own[key] == nil && other[key] != nil && !slices.Contains(keysOfOneLine, key) && !isForOtherMethod {
+			source, added = withTopLevelKey(source, key, formatInline(other[key])), append(added, key)
+		}
+	}
+	return source, added
 }

@@ -78,7 +78,7 @@ func TestAChangedSearchMayNeedANewSweep(t *testing.T) {
 		"data that is moved":          {change: `mv data old && mv "$OUTSIDE/data" data`, flags: wider, reason: "data has changed"},
 		"data elsewhere":              {option: ` --data "$OUTSIDE/data"`, change: `echo 2 >>"$OUTSIDE/data/rows.csv"`, flags: wider, reason: "data has changed"},
 		"data before extend":          {change: "echo 2 >>data/rows.csv; sleep 0.2; swath extend train/best epochs=2 --fresh", flags: wider, reason: "data has changed"},
-		"a setting of the first file": {change: "echo 'timeout: 1h' >>train.yaml; swath run train.yaml", flags: wider, reason: "does not have the timeout of train.yaml"},
+		"a setting of the first file": {change: "echo 'timeout: 1h' >>train.yaml; swath run train.yaml; mv train.yaml mine.yaml; touch train.yaml", flags: wider, reason: "does not have the timeout of train.yaml"},
 		"a constant":                  {flags: wider + " --set epochs=2", reason: "differs from the sweep file of train"},
 		"the winner":                  {flags: "--vary lr=0.1,0.2", reason: "its winner, trial 0, is outside the new search space"},
 		"another winner":              {flags: "--vary lr=0.001,0.2 --maximize agreement", reason: "its trial 1 could win"},
@@ -165,4 +165,15 @@ func TestALineInheritsTheConstraintsOfAnotherObjective(t *testing.T) {
 	sh.run("swath extend train/best epochs=2 --fresh && echo 'metric_constraints: [val_loss < 2]' >>train.yaml && swath run train.yaml").Want(t, 0)
 	sh.run(searchLine("--minimize val_loss --vary lr=0.001,0.003,0.1")).Want(t, 0).WantStderr(t, "train continues") // its winner is the extended trial
 	sh.run(searchLine("--maximize agreement --vary lr=0.001,0.003,0.1,3e-5")).Want(t, 0).WantStderr(t, "train continues").WantStdout(t, "best trial: 0 ")
+}
+
+func TestALineKeepsTheSettingsOfTheLastFile(t *testing.T) {
+	t.Parallel()
+	sh := newSearchProject(t)
+	sh.run(searchLine("--vary lr=0.001,0.003")+" && echo 'timeout: 1h' >>train.yaml && swath run train.yaml").Want(t, 0)
+	sh.run(searchLine("--vary lr=0.001,0.003,0.1")).Want(t, 0).WantStderr(t, "keeps the timeout of train.yaml", "train continues")
+	sh.run("echo 'data: [data]' >>train-2.yaml; "+searchLine("--vary lr=1e-3..0.1 --run-cap 1")).Want(t, 0).WantStderr(t, "keeps the data", "timeout of train-2.yaml")
+	if o := sh.run(searchLine("--vary lr=0.001,0.003")+" --epochs 2").Want(t, 0); strings.Contains(o.Err, "keeps the") {
+		t.Errorf("another command inherits settings:\n%s", o.Err)
+	}
 }
