@@ -105,7 +105,7 @@ func TestFoldsThatArePrintedAgain(t *testing.T) {
 		printFolds(foldTexts[2], first...) + printFolds("Fold $K acc: $V\n", second...):                      second,
 	}
 	for _, text := range foldTexts {
-		inputs[printFolds(text, first...)+printFolds(text, second...)] = slices.Concat(first, second)
+		inputs[printFolds(text, first...)+printFolds(text, second...)] = second
 	}
 	for printed, want := range inputs {
 		source := readMean(t, scrape.Rule{Name: "acc"}, printed)

@@ -20,18 +20,17 @@ type savedSource struct {
 
 // streamConventions are the parts of a scanState that outlast a process.
 type streamConventions struct {
-	Fractions     bool        `json:"fractions,omitempty"`
-	Epochless     bool        `json:"epochless,omitempty"`
-	Marks         decimalMark `json:"marks,omitempty"`
-	Block         string      `json:"block,omitempty"`
-	Fold          string      `json:"fold,omitempty"`
-	BlockHasSteps bool        `json:"block_has_steps,omitempty"`
+	Fractions bool        `json:"fractions,omitempty"`
+	Epochless bool        `json:"epochless,omitempty"`
+	Marks     decimalMark `json:"marks,omitempty"`
+	Block     string      `json:"block,omitempty"`
+	Fold      string      `json:"fold,omitempty"`
 	// FoldErrorBars says that single folds print a deviation.
 	FoldErrorBars bool `json:"fold_error_bars,omitempty"`
 }
 
 func (p *scanState) conventions() streamConventions {
-	return streamConventions{p.Fractions, p.Epochless, p.DecimalMark, p.Block, p.Fold, p.BlockHasSteps, p.FoldErrorBars}
+	return streamConventions{p.Fractions, p.Epochless, p.DecimalMark, p.Block, p.Fold, p.FoldErrorBars}
 }
 
 func (p *scanState) restoreConventions(h streamConventions) {
@@ -39,8 +38,7 @@ func (p *scanState) restoreConventions(h streamConventions) {
 	p.Epochless = h.Epochless
 	p.DecimalMark = h.Marks
 	p.Fold = h.Fold
-	p.BlockHasSteps = h.BlockHasSteps
-	p.beginBlock(h.Block, "", h.BlockHasSteps)
+	p.beginBlock(h.Block)
 	p.FoldErrorBars = h.FoldErrorBars
 }
 
@@ -58,7 +56,7 @@ func SaveMemory(readers [2]*Reader, rules []Rule, finished bool) (m Memory, clos
 	for i, r := range readers {
 		m.Streams[i] = r.last.Habits
 		if finished {
-			m.Streams[i].Block, m.Streams[i].Fold, m.Streams[i].BlockHasSteps = "", "", false
+			m.Streams[i].Block, m.Streams[i].Fold = "", ""
 		}
 	}
 	for metric, s := range readers[0].choice.Sources() {
@@ -74,7 +72,7 @@ func SaveMemory(readers [2]*Reader, rules []Rule, finished bool) (m Memory, clos
 			s.Summary = nil
 		}
 		s.Parts = slices.Clone(s.Parts)
-		for i := range s.Parts { // a script that resumes may print its folds again, which is no repetition
+		for i := range s.Parts { // a script that resumes may print its folds again, which gives none a second result
 			s.Parts[i].Step = -1
 		}
 		s.Entry = s.Entry.withoutProcessTags()

@@ -92,7 +92,6 @@ func (s *Scanner) readStepAndPhases(line string) Step {
 			best, rank = Step{N: n, Says: how}, i
 		}
 	}
-	repeatsEpoch := epoch >= 0 && state.Epoch == epoch+1
 	if epoch >= 0 && !state.Fractions {
 		state.Epoch = epoch + 1
 	}
@@ -107,7 +106,7 @@ func (s *Scanner) readStepAndPhases(line string) Step {
 	}
 	s.lineHasStep = best.Says != noStep || hasEpoch
 	if s.lineHasStep {
-		state.noteStepInBlock(repeatsEpoch)
+		state.BlockHasSteps = true
 		state.Phase = 0 // no line of a block about an evaluation has a step of its own
 	}
 
