@@ -11,7 +11,6 @@ import (
 	"swath/cli/home"
 	"swath/cli/sweepfile"
 	"swath/sweeps"
-	"swath/sweeps/spec"
 )
 
 // A name keeps its meaning if a later sweep wants it: that one gets a number. These functions find the sweep that the user may mean instead. In
@@ -61,8 +60,8 @@ func successorOf(ctx context.Context, cl *home.Client, named *sweeps.SweepStatus
 	return nil
 }
 
-// isFromTypedLine reports whether swath has saved a sweep's file, which then begins with the command line as a comment.
+// isFromTypedLine reports whether swath has saved a sweep's file for a command line.
 func isFromTypedLine(ctx context.Context, cl *home.Client, id sweeps.SweepID) bool {
 	st, err := cl.Sweep(ctx, string(id)) // the list has no files
-	return err == nil && strings.HasPrefix(strings.Join(spec.LeadingComment(st.Source), "\n"), "swath ")
+	return err == nil && sweepfile.IsSavedByLine(st.Source)
 }

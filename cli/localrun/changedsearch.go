@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"os"
 	"slices"
 
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/sweepfile"
-	"swath/internal/fileio"
 	"swath/internal/plural"
 	"swath/internal/suggest"
 	"swath/proto/wire"
@@ -25,31 +25,37 @@ type newSearch struct {
 	file   *sweepfile.File
 }
 
-// planNewSearch returns how the sweep of t continues with a file that changes only its search. If it must not, it returns nil, and the reason
-// unless that is obvious. f is the file as a version of the sweep.
-func planNewSearch(ctx context.Context, cl *home.Client, f *sweepfile.File, st *sweeps.SweepStatus, t Target) (_ *newSearch, obstacle string, err error) {
+// obstacle says why a sweep does not continue. The text is empty if that is obvious.
+type obstacle struct {
+	text           string
+	hasOtherInputs bool // so its results are not worth reusing either
+}
+
+// planNewSearch returns how the sweep of t continues with a file that changes only its search. If it must not, it returns nil, and the
+// obstacle. f is the file as a version of the sweep.
+func planNewSearch(ctx context.Context, cl *home.Client, f *sweepfile.File, st *sweeps.SweepStatus, t Target) (_ *newSearch, found obstacle, err error) {
 	isInterrupted := !t.ended && cl.Offline
 	mayChange := t.ended || (isInterrupted && !t.change.ChangesSpace) // the interrupted trials may be outside the new space
 	if !mayChange || st.Counts.Finished == 0 || !sweepfile.IsSubmittedByUser(cl, st) {
-		return nil, "", nil
+		return nil, found, nil
 	}
 	// Compatibility: needed for protocol 1.
 	if protocol, err := cl.CoordinatorProtocol(ctx); err != nil || protocol < wire.Protocol {
-		return nil, "", err
+		return nil, found, err
 	}
 	var trials []*sweeps.Trial
 	if err := cl.Trials(ctx, string(st.ID), func(t *sweeps.Trial) bool { trials = append(trials, t); return true }); err != nil {
-		return nil, "", err
+		return nil, found, err
 	}
-	obstacle = cmp.Or(describeEarlyEnd(f.Spec, st, t), describeOtherSettings(f, st, t), describeOtherInputs(ctx, cl, f, st, trials),
-		describeWinnerOutside(ctx, cl, f, t, trials))
-	if obstacle != "" {
-		return nil, obstacle, nil
+	inputs := describeOtherInputs(ctx, cl, f, st, trials)
+	text := cmp.Or(inputs, describeEarlyEnd(f.Spec, st, t), describeOtherSettings(f, st, t), describeWinnerOutside(ctx, cl, f, t, trials))
+	if text != "" {
+		return nil, obstacle{text, inputs != ""}, nil
 	}
 
 	t.Resumed = true
 	if !t.ended { // it has the rest of its trials and time
-		return &newSearch{t, f}, "", nil
+		return &newSearch{t, f}, found, nil
 	}
 	t.startsSearch = true
 	for _, trial := range trials {
@@ -62,7 +68,7 @@ func planNewSearch(ctx context.Context, cl *home.Client, f *sweepfile.File, st *
 	if st.Counts.Failed > 0 && t.unfinishedTrials == nil {
 		t.firstOwnTrial = st.Next
 	}
-	return &newSearch{t, f.WithRunCapAfter(st.DispatchedTrials - st.TrialsBeforeSearch)}, "", nil
+	return &newSearch{t, f.WithRunCapAfter(st.DispatchedTrials - st.TrialsBeforeSearch)}, found, nil
 }
 
 // describeEarlyEnd says why a sweep would not get the trials of a new one; "" if it would.
@@ -79,16 +85,20 @@ func describeEarlyEnd(file *spec.Spec, st *sweeps.SweepStatus, t Target) string 
 }
 
 // searchKeys are the keys that a line writes for its search.
-var searchKeys = []string{"name", "parameters", "baseline", "metric", "metrics", "run_cap", "time_limit"}
+var searchKeys = []string{"name", "description", "parameters", "baseline", "metric", "metrics", "run_cap", "time_limit"}
 
 // describeOtherSettings names the settings in which another file differs from the sweep's own; "" for none. A later line may lack some
 // of the user's edits to the first line's file, and must not take them from the sweep.
 func describeOtherSettings(f *sweepfile.File, st *sweeps.SweepStatus, t Target) string {
-	keys := slices.DeleteFunc(slices.Clone(t.change.Keys), func(key string) bool { return slices.Contains(searchKeys, key) })
-	if len(keys) == 0 || fileio.SameFile(sweepfile.PathOf(st.Sweep), f.Path) || f.Path == st.File {
+	own, _ := os.ReadFile(sweepfile.PathOf(st.Sweep)) // without it, all its settings differ
+	written := spec.DigestKeys(own)
+	keys := slices.DeleteFunc(slices.Clone(t.change.Keys), func(key string) bool {
+		return slices.Contains(searchKeys, key) || (len(own) > 0 && !written.DifferAt(f.Written, key))
+	})
+	if len(keys) == 0 || f.Path == st.File {
 		return ""
 	}
-	return fmt.Sprintf("%s does not have the %s of %s", f.DisplayName(), plural.List(keys), st.File)
+	return fmt.Sprintf("%s differs from %s in %s too", f.DisplayName(), st.File, plural.List(keys))
 }
 
 // describeOtherInputs says why the results of new trials may not be comparable with a sweep's; "" if nothing suggests that.

@@ -29,7 +29,10 @@ func (f *File) DescribeUncomparableInputs(ctx context.Context, cl *home.Client, 
 		wasRunning := func(a sweeps.PastAttempt) bool {
 			return !a.Started.IsZero() && at.After(a.Started.Add(-reportDelay)) && !at.After(a.Ended)
 		}
-		return at.After(sw.Created) && !slices.ContainsFunc(trials, func(t *sweeps.Trial) bool { return slices.ContainsFunc(t.AllAttempts(), wasRunning) })
+		wasOnWorker := func(t *sweeps.Trial) bool { // that includes its setup
+			return (!t.Assigned.IsZero() && at.After(t.Assigned) && !at.After(t.Ended)) || slices.ContainsFunc(t.AllAttempts(), wasRunning)
+		}
+		return at.After(sw.Created) && !slices.ContainsFunc(trials, wasOnWorker)
 	}
 	for _, name := range withoutNestedPaths(f.namedInputs()) {
 		isRecorded := slices.ContainsFunc(record.Files, func(file sweeps.SourceFile) bool { return file.Path == name && file.Role != sweeps.FileOfSnapshot })

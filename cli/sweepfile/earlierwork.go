@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"swath/cli/home"
 	"swath/internal/plural"
@@ -93,23 +92,26 @@ func chosenRanking(sw *sweeps.Sweep, file *spec.Spec, trials spec.TrialScan) []b
 	return source
 }
 
-// withSavedSettings returns a line's new file with the keys that the user has added to the script's last written one, such as outputs and data.
+// withSavedSettings returns a line's new file with the keys that the user has added to the last file of the same command, such as outputs and data.
 func (a *Loader) withSavedSettings(source []byte, c *typedCommand) []byte {
-	latest, writtenAt := "", time.Time{}
-	for _, file := range c.savedFiles() {
-		if info, err := os.Stat(file); err == nil && info.ModTime().After(writtenAt) {
-			latest, writtenAt = file, info.ModTime()
+	for _, file := range slices.Backward(c.savedFiles()) {
+		earlier, _ := os.ReadFile(file) // an unreadable file has no comment
+		if !IsSavedByLine(earlier) || !spec.HaveSameCommand(source, earlier) {
+			continue
 		}
+		inherited, added, omitted := spec.WithSettingsOf(source, earlier, func(source []byte) bool {
+			_, err := resolve(file, source, Options{NoCheck: true})
+			return err == nil
+		})
+		if added != nil {
+			a.Note("the new sweep file keeps the %s of %s", plural.List(added), file)
+			info, err := os.Stat(file)
+			c.inheritsPrivateKeys = err == nil && info.Mode().Perm()&0o004 == 0
+		}
+		if omitted != nil {
+			a.Note("note: with this line, the %s of %s would be invalid, so the new sweep file has none", plural.List(omitted), file)
+		}
+		return inherited
 	}
-	earlier, _ := os.ReadFile(latest) // without one, nothing is inherited
-	inherited, keys := spec.WithSettingsOf(source, earlier)
-	if keys == nil {
-		return source
-	}
-	if _, err := resolve(latest, inherited, Options{NoCheck: true}); err != nil {
-		a.Note("note: the new sweep file lacks the %s of %s, which do not suit this line", plural.List(keys), latest)
-		return source
-	}
-	a.Note("the new sweep file keeps the %s of %s", plural.List(keys), latest)
-	return inherited
+	return source
 }

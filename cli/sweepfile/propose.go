@@ -130,7 +130,7 @@ func (a *Loader) proposeSweepFile(ctx context.Context, program string, typed *ty
 		return "", nil, err
 	}
 	code.ForgetSources()
-	return file, source, writeNewFile(file, source)
+	return file, source, writeNewFile(file, source, modeFor(source))
 }
 
 // withValuesOfLine returns a script's options with the values of a working command line as their defaults. None is missing.
@@ -181,8 +181,8 @@ func Rewrite(path string, source []byte) error {
 	return fileio.Replace(path, source)
 }
 
-func writeNewFile(file string, source []byte) error {
-	f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, modeFor(source))
+func writeNewFile(file string, source []byte, mode os.FileMode) error {
+	f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
 		return fmt.Errorf("write the sweep file: %w", err)
 	}

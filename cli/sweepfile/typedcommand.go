@@ -25,6 +25,8 @@ type typedCommand struct {
 	words   []string // without its variables
 	script  string   // the script, the module or else the program
 	comment string   // the whole line that was typed, which identifies its sweep file
+	// inheritsPrivateKeys says that its new file has keys from one that others may not read.
+	inheritsPrivateKeys bool
 }
 
 // isQuotedCommand reports whether the only argument is a whole command, and not a file with a space in its name.
@@ -92,7 +94,7 @@ func quoteWithHome(words []string) string {
 	return strings.Join(quoted, " ")
 }
 
-// savedFiles returns the script's sweep files in the current directory.
+// savedFiles returns the script's sweep files in the current directory, by their number.
 func (c *typedCommand) savedFiles() (files []string) {
 	entries, _ := os.ReadDir(".") // then no file can be saved either
 	for _, e := range entries {
@@ -100,6 +102,7 @@ func (c *typedCommand) savedFiles() (files []string) {
 			files = append(files, e.Name())
 		}
 	}
+	slices.SortStableFunc(files, func(a, b string) int { return len(a) - len(b) })
 	return files
 }
 
@@ -120,4 +123,9 @@ func (c *typedCommand) isCommentOf(source []byte) bool {
 		text, isComment := strings.CutPrefix(strings.TrimSpace(line), "#")
 		return isComment && "# "+strings.Join(strings.Fields(text), " ") == c.comment
 	})
+}
+
+// IsSavedByLine reports whether swath has saved a sweep file for a command line, with which the file then begins.
+func IsSavedByLine(source []byte) bool {
+	return strings.HasPrefix(strings.Join(spec.LeadingComment(source), "\n"), "swath run ")
 }

@@ -102,7 +102,9 @@ func ClassifyEdit(sw *sweeps.Sweep, before, after *Spec, trials TrialScan) Chang
 				refusal = use
 			default: // the trials are complete, whatever chose them
 				c.CorrectedMetrics = after.objectiveInputsAddedTo(before)
-				reasons = append(reasons, fmt.Sprintf("%s, and %s", key, use))
+				if before.Method.IsAdaptive() {
+					reasons = append(reasons, fmt.Sprintf("%s, and method %s has used it to choose trials", key, before.Method))
+				}
 			}
 		}
 		if refusal == "" {

@@ -132,7 +132,7 @@ func TestAMetricWithoutValuesCanBeCorrected(t *testing.T) {
 				visit(&sweeps.Trial{Metrics: map[string]sweeps.Summary{reported: {Count: 1}, "size": {Count: 1}}})
 				return nil
 			})
-			if c.Errors != nil || (c.NewSweepReason != "") != isUsed || !slices.Equal(c.CorrectedMetrics, []string{"loss"}) {
+			if c.Errors != nil || (c.NewSweepReason != "") != (isUsed && before.Method.IsAdaptive()) || !slices.Equal(c.CorrectedMetrics, []string{"loss"}) {
 				t.Errorf("%swith values of %s: the change is %+v", file, reported, c)
 			}
 		}

@@ -1,7 +1,6 @@
 package spec
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
@@ -200,20 +199,27 @@ func (s *Spec) UntriedLineValues(trials []sweeps.Params) (assignments []string) 
 	return assignments
 }
 
-// keysOfOneLine belong to the search of the line that has saved them, or are inherited with the objective.
-var keysOfOneLine = []string{"name", "run_cap", "baseline", "include", "first", "zip", "metric", "metrics", "metric_constraints"}
+// keysOfOneLine describe the search of the line that has saved them, or are inherited with the objective.
+var keysOfOneLine = []string{"name", "description", "run_cap", "baseline", "include", "first", "zip", "warm_start", "after", "metric", "metrics", "metric_constraints"}
 
-// WithSettingsOf returns a line's new file with the further keys of an earlier one, if that has the same command. added names them.
-func WithSettingsOf(source, earlier []byte) (_ []byte, added []string) {
+// HaveSameCommand reports whether two sweep files have the same command.
+func HaveSameCommand(a, b []byte) bool {
+	return sameNode(topLevelValues(a)["command"], topLevelValues(b)["command"])
+}
+
+// WithSettingsOf returns a line's new file with the further keys of an earlier one, and names them. It omits those that would make the file invalid.
+func WithSettingsOf(source, earlier []byte, isValid func(source []byte) bool) (_ []byte, added, omitted []string) {
 	own, other := topLevelValues(source), topLevelValues(earlier)
-	if !sameNode(own["command"], other["command"]) || bytes.HasPrefix(earlier, []byte("# "+GuessedSettingsComment)) {
-		return source, nil
-	}
 	for _, key := range keyNames {
 		isForOtherMethod := key == "checkpoints" && !sameNode(own["method"], other["method"]) // only a grid keeps all models
-		if own[key] == nil && other[key] != nil && !slices.Contains(keysOfOneLine, key) && !isForOtherMethod {
-			source, added = withTopLevelKey(source, key, formatInline(other[key])), append(added, key)
+		if own[key] != nil || other[key] == nil || slices.Contains(keysOfOneLine, key) || isForOtherMethod {
+			continue
+		}
+		if extended := withTopLevelKey(source, key, formatInline(other[key])); isValid(extended) {
+			source, added = extended, append(added, key)
+		} else {
+			omitted = append(omitted, key)
 		}
 	}
-	return source, added
+	return source, added, omitted
 }

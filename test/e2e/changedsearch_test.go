@@ -78,7 +78,7 @@ func TestAChangedSearchMayNeedANewSweep(t *testing.T) {
 		"data that is moved":          {change: `mv data old && mv "$OUTSIDE/data" data`, flags: wider, reason: "data has changed"},
 		"data elsewhere":              {option: ` --data "$OUTSIDE/data"`, change: `echo 2 >>"$OUTSIDE/data/rows.csv"`, flags: wider, reason: "data has changed"},
 		"data before extend":          {change: "echo 2 >>data/rows.csv; sleep 0.2; swath extend train/best epochs=2 --fresh", flags: wider, reason: "data has changed"},
-		"a setting of the first file": {change: "echo 'timeout: 1h' >>train.yaml; swath run train.yaml; mv train.yaml mine.yaml; touch train.yaml", flags: wider, reason: "does not have the timeout of train.yaml"},
+		"a setting of the first file": {change: "sed -i.old '1s/.*/timeout: 1h/' train.yaml; swath run train.yaml", flags: wider, reason: "differs from train.yaml in timeout too"},
 		"a constant":                  {flags: wider + " --set epochs=2", reason: "differs from the sweep file of train"},
 		"the winner":                  {flags: "--vary lr=0.1,0.2", reason: "its winner, trial 0, is outside the new search space"},
 		"another winner":              {flags: "--vary lr=0.001,0.2 --maximize agreement", reason: "its trial 1 could win"},
@@ -170,10 +170,24 @@ func TestALineInheritsTheConstraintsOfAnotherObjective(t *testing.T) {
 func TestALineKeepsTheSettingsOfTheLastFile(t *testing.T) {
 	t.Parallel()
 	sh := newSearchProject(t)
-	sh.run(searchLine("--vary lr=0.001,0.003")+" && echo 'timeout: 1h' >>train.yaml && swath run train.yaml").Want(t, 0)
-	sh.run(searchLine("--vary lr=0.001,0.003,0.1")).Want(t, 0).WantStderr(t, "keeps the timeout of train.yaml", "train continues")
-	sh.run("echo 'data: [data]' >>train-2.yaml; "+searchLine("--vary lr=1e-3..0.1 --run-cap 1")).Want(t, 0).WantStderr(t, "keeps the data", "timeout of train-2.yaml")
+	sh.run(searchLine("--vary lr=0.001,0.003")+" && echo 'timeout: 1h' >>train.yaml && chmod 600 train.yaml").Want(t, 0)
+	sh.run(searchLine("--vary lr=0.001,0.003,0.1")+" && ls -l train-2.yaml").WantStdout(t, "-rw-------").
+		WantStderr(t, "keeps the timeout of train.yaml", "train continues")
 	if o := sh.run(searchLine("--vary lr=0.001,0.003")+" --epochs 2").Want(t, 0); strings.Contains(o.Err, "keeps the") {
 		t.Errorf("another command inherits settings:\n%s", o.Err)
 	}
+	sh.run("echo 'constraints: [lr < 1]' >>train-2.yaml; "+searchLine("--vary epochs=1,2")).Want(t, 0).
+		WantStderr(t, "keeps the timeout of train-2.yaml", "the constraints of train-2.yaml would be invalid")
+}
+
+func TestDataThatSetupPreparesIsNoChange(t *testing.T) {
+	t.Parallel()
+	sh := newSearchProject(t)
+	sh.write("s.yaml", `command: python3 train.py
+method: grid
+metric: {name: val_loss}
+setup: test -e data/x || echo 1 >data/x; sleep 1
+parameters: {lr: {values: [0.1]}}
+`)
+	sh.run("swath run s.yaml && sed -i.old 's/0.1/0.1, 0.2/' s.yaml && swath run s.yaml").Want(t, 0).WantStderr(t, "s continues")
 }

@@ -27,8 +27,7 @@ func TestChangedFile(t *testing.T) {
 			[]string{"+ metric.goal: maximize\n", "the goal is to maximize loss: all trials are ranked by it"}, "", ""},
 		{"setup", setup, setup, "setup: 'echo mended'",
 			[]string{"- setup: 'true'\n+ setup: 'echo mended'\n", "the new setup applies to attempts that start from now on"}, "", ""},
-		{"stopped", stops, goal, "metric: {name: loss, goal: maximize}", nil,
-			"metric cannot change, because early_terminate has used it to compare trials", "differs from the sweep file of changed in metric, which cannot change, because early_terminate has used it to compare trials"},
+		{"goal before any trial was pruned", stops, goal, "metric: {name: loss, goal: maximize}", []string{"the goal is to maximize loss"}, "", ""},
 		{"program", "", "command: [sh,", "command: [bash,", nil,
 			"command cannot change after the sweep was submitted", "differs from the sweep file of changed in command, which changes the trials"},
 	} {

@@ -74,7 +74,7 @@ var hintScenarios = map[string]string{
 	"changed sweep": `
 		touch fail; swath run sweep.yaml; rm fail
 		sed 's/1, 2/1, 2, 3/' sweep.yaml > wider.yaml
-		! swath run wider.yaml`,
+		! swath run wider.yaml --no-reuse`,
 	"edited sweep": `
 		swath run sweep.yaml
 		sed 's/1, 2/1, 2, 3/' sweep.yaml > wider.yaml

@@ -33,10 +33,10 @@ func TestRepeatedRun(t *testing.T) {
 		{"a comment in the file", []edit{{"s.yaml", "name: s\n", "name: s # mine\n"}}, "2 3", "3", "new: 1 2 3", ""},
 		{"the program", []edit{{"t.sh", "# 1", "# 2"}}, "new: 1 2 3", "new: 1 2 3", "new: 1 2 3", "ran another version of the program"},
 		{"its data", []edit{{"d/a", "1", "12"}}, "new: 1 2 3", "new: 1 2 3", "new: 1 2 3", "had other data in d"},
-		{"parameters", []edit{{"s.yaml", "[1, 2, 3, 4]", "[1, 5, 3, 4]"}}, "new: 1 3 5", "new: 1 3 5", "new: 1 3 5", "s.yaml differs from the sweep file of s in parameters"},
-		{"constraints", []edit{{"s.yaml", "run_cap", "constraints: [x != 2]\nrun_cap"}}, "new: 1 3 4", "new: 1 3 4", "new: 1 3 4", "s.yaml differs from the sweep file of s in constraints"},
-		{"exclude", []edit{{"s.yaml", "run_cap", "exclude: [{x: 1}]\nrun_cap"}}, "new: 2 3 4", "new: 2 3 4", "new: 2 3 4", "s.yaml differs from the sweep file of s in exclude"},
-		{"include", []edit{{"s.yaml", "run_cap: 3", "include: [{x: 5}]\nrun_cap: 5"}}, "new: 1 2 3 4 5", "new: 1 2 3 4 5", "new: 1 2 3 4 5", "s.yaml differs from the sweep file of s in include"},
+		{"parameters", []edit{{"s.yaml", "[1, 2, 3, 4]", "[1, 5, 3, 4]"}}, "new: 1 3 5", "3 4 5", "4 5", "s.yaml differs from the sweep file of s in parameters"},
+		{"constraints", []edit{{"s.yaml", "run_cap", "constraints: [x != 2]\nrun_cap"}}, "new: 1 3 4", "3 4", "4", "s.yaml differs from the sweep file of s in constraints"},
+		{"exclude the winner", []edit{{"s.yaml", "run_cap", "exclude: [{x: 1}]\nrun_cap"}}, "new: 2 3 4", "new: 2 3 4", "new: 2 3 4", "--reuse"},
+		{"include", []edit{{"s.yaml", "run_cap: 3", "include: [{x: 5}]\nrun_cap: 5"}}, "new: 1 2 3 4 5", "3 4 5", "4 5", "s.yaml differs from the sweep file of s in include"},
 		{"a higher run_cap", []edit{{"s.yaml", "run_cap: 3", "run_cap: 4"}}, "2 3 4", "3 4", "4", ""},
 		{"a higher repeat", []edit{{"s.yaml", "repeat: 1", "repeat: 2"}, {"s.yaml", "run_cap: 3", "run_cap: 8"}}, "1 2 2 3 3 4 4", "1 2 3 3 4 4", "1 2 3 4 4", ""},
 		{"metric", []edit{{"s.yaml", "{name: loss}", "{name: loss, goal: maximize}"}}, "2 3", "3", "", ""},
@@ -97,7 +97,7 @@ func TestRepeatedRun(t *testing.T) {
 				got := strings.Join(slices.Sorted(slices.Values(strings.Fields(get("ran")))), " ")
 				if strings.Contains(o.Err, "starting a new sweep, s-2") {
 					got = "new: " + got
-					if slices.Contains([]string{"parameters", "constraints", "exclude", "include"}, row.change) {
+					if slices.Contains([]string{"parameters", "constraints", "include"}, row.change) {
 						o.WantStderr(t, "--reuse", "`swath edit s")
 					}
 					o.WantStderr(t, row.says, map[string]string{"interrupted": "`swath resume s", "failed": "`swath rerun s"}[state])

@@ -35,7 +35,7 @@ func TestRereadWhileTheSweepRuns(t *testing.T) {
 		return is && strings.Contains(after, "\n")
 	})
 	harness.RunInProcess(t, "status", "fid", "--home", home).Want(t, 0).WantStdout(t, "running", "trial 0: ", "the objective fid", `FID came to {}`, entry)
-	harness.RunInProcess(t, "explain", "fid/0", "--home", home).Want(t, 0).WantStdout(t, "without a value of the objective fid", "`swath logs fid/0")
+	harness.RunInProcess(t, "explain", "fid/0", "--home", home).Want(t, 0).WantStdout(t, "without a value of the objective fid", "but reported fid_came_to")
 
 	if err := os.WriteFile(file, []byte(text+entry+"\n"), 0o644); err != nil {
 		t.Fatal(err)
