@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"swath/cli/home"
-	"swath/internal/fileio"
+	"swath/internal/chunk"
 	"swath/sweeps"
 )
 
@@ -48,7 +48,7 @@ const maxInspectedFiles = 20_000
 
 // hasChange reports whether a path was replaced at a time that counts, or one of its least deeply nested files was written at one.
 func hasChange(root string, counts func(time.Time) bool) bool {
-	if changed, err := fileio.ChangeTime(root); err != nil || counts(changed) {
+	if info, err := os.Lstat(root); err != nil || counts(time.Unix(0, chunk.ChangeTime(info))) {
 		return true
 	}
 	queue := []string{root}

@@ -5,7 +5,6 @@ package fileio
 import (
 	"io/fs"
 	"syscall"
-	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -23,13 +22,6 @@ func InodeOf(info fs.FileInfo) uint64 {
 		return st.Ino
 	}
 	return 0
-}
-
-// ChangeTime returns when a file, a directory or a link was last written, replaced or renamed. Unlike its modification time, no copy preserves that.
-func ChangeTime(path string) (time.Time, error) {
-	var st unix.Stat_t
-	err := unix.Lstat(path, &st)
-	return time.Unix(st.Ctim.Unix()), err
 }
 
 // SameDevice reports whether two directories are on one file system.

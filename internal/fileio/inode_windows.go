@@ -4,7 +4,6 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
-	"time"
 )
 
 // Inode returns the number of a file or directory in its file system.
@@ -21,15 +20,6 @@ func Inode(path string) (uint64, error) {
 
 // InodeOf returns 0, because the result of os.Stat has no such number on Windows.
 func InodeOf(os.FileInfo) uint64 { return 0 }
-
-// ChangeTime returns the modification time, because Windows does not tell when a file was renamed.
-func ChangeTime(path string) (time.Time, error) {
-	info, err := os.Lstat(path)
-	if err != nil {
-		return time.Time{}, err
-	}
-	return info.ModTime(), nil
-}
 
 // SameDevice reports whether two directories are on one file system.
 func SameDevice(a, b string) bool { return filepath.VolumeName(a) == filepath.VolumeName(b) }
