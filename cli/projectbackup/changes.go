@@ -127,8 +127,10 @@ func (m *manifest) wasChangedAfter(f file, end time.Time) bool {
 	if err != nil {
 		return false
 	}
+	// A worker that removes its hard link to the file after the end also sets the change time.
+	wasWrittenDuringSweep := info.ModTime().UnixNano() > f.Version.ModTime && !info.ModTime().After(end)
 	changed := time.Unix(0, chunk.ChangeTime(info))
-	return changed.After(end) && changed.Before(time.Now()) // a file server's clock may be ahead
+	return !wasWrittenDuringSweep && changed.After(end) && changed.Before(time.Now()) // a file server's clock may be ahead
 }
 
 // prune drops the copies of intact files, and the directories that become empty.

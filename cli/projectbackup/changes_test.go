@@ -52,6 +52,7 @@ func TestAChangeAfterTheEndKeepsItsCopyButIsNotReported(t *testing.T) {
 		f.write(name, "trial", 0)
 	}
 	end := f.instant()
+	f.check(os.Link(f.path("b.csv"), filepath.Join(t.TempDir(), "link"))) // which is no change
 	f.write("paper.tex", "later", 0)
 	f.write("model.pt", "later", 0)
 	f.check(os.Remove(f.path("drafts/old.tex")))
