@@ -4,6 +4,7 @@ package faults_test
 
 import (
 	"fmt"
+	"io"
 	"io/fs"
 	"maps"
 	"math/rand/v2"
@@ -80,8 +81,15 @@ func (r *run) editUserFiles() {
 	}
 }
 
+// readUserFile opens the file for writing too. A worker would otherwise take the check for a trial's read of a shared model, and repeat the trial.
 func (r *run) readUserFile(name string) string {
-	text, _ := os.ReadFile(r.path("project", name)) // a trial may have deleted it
+	f, err := os.OpenFile(r.path("project", name), os.O_RDWR, 0)
+	if err != nil {
+		return "" // a trial may have deleted it
+	}
+	defer f.Close()
+	text, err := io.ReadAll(f)
+	r.check(err)
 	return string(text)
 }
 
