@@ -579,7 +579,7 @@ test('a warning that affects the results is above the best configuration and the
   // Each trial continues from the file that the previous one wrote.
   writeFileSync(
     join(work, 'train.sh'),
-    'cat checkpoint.pt 2>/dev/null\necho saved $1 >checkpoint.pt\necho step=1 loss=9\necho step=2 loss=$1\n',
+    'cat clf.pkl 2>/dev/null\necho saved $1 >clf.pkl\necho step=1 loss=9\necho step=2 loss=$1\n',
   )
   writeFileSync(
     join(work, 'shared.yaml'),
@@ -595,9 +595,7 @@ parameters: {x: {values: [3, 1, 2]}}
   const other = await startDashboard(home, 0)
   const tab = await page.context().newPage()
   try {
-    const warnings = tab
-      .getByRole('region', { name: 'Warnings about the results' })
-      .filter({ hasText: 'checkpoint.pt' })
+    const warnings = tab.getByRole('region', { name: 'Warnings about the results' }).filter({ hasText: 'clf.pkl' })
     await tab.goto(new URL('/sweep/shared', other.address).href)
     const [above, below] = [
       await warnings.boundingBox(),
