@@ -54,7 +54,9 @@ class Server:
 class Swath:
     """A search with one of METHODS."""
 
-    def __init__(self, server: Server, task: Task, method: str, seed: int, *, continues: bool = False, **keys: Any) -> None:
+    def __init__(
+        self, server: Server, task: Task, method: str, seed: int, *, continues: bool = False, **keys: Any
+    ) -> None:
         """Start the search, or continue the server's last one, with further keys of its sweep file."""
         self.server = server
         parameters = {p.name: self._declare(p) for p in task.space}
