@@ -67,7 +67,7 @@ func (f *File) unsentInputs() (paths []string) {
 	})
 }
 
-// namedInputs returns the paths that trials seem to read, apart from those under `data`.
+// namedInputs returns the paths that trials seem to read.
 func (f *File) namedInputs() []string {
 	if t, ok := builtin.Lookup(f.Spec.Trainer); ok {
 		return f.imageDirs(t)
