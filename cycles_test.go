@@ -10,17 +10,15 @@ import (
 
 // TestNoImportCycles does for Python and TypeScript what the compiler does for Go. Imports of types and imports inside functions count.
 func TestNoImportCycles(t *testing.T) {
-	// The groups of each pattern capture the names of the imported modules.
-	for glob, pattern := range map[string]*regexp.Regexp{
-		"python/swath/*.py": regexp.MustCompile(`(?m)^ *from \.(?:(\w+) import| import (\([^)]*|[\w, ]+))`),
-		"web/src/*.ts*":     regexp.MustCompile(`(?:from |import[ (])'\./(\w+)`),
-	} {
-		imports := moduleImports(t, glob, pattern)
+	for language, imports := range map[string]map[string][]string{"Python": pythonImports(t), "TypeScript": typeScriptImports(t)} {
+		if len(imports) == 0 {
+			t.Fatalf("found no imports in %s", language)
+		}
 		checked := map[string]bool{}
 		var visit func(module string, importers []string)
 		visit = func(module string, importers []string) {
 			if i := slices.Index(importers, module); i >= 0 {
-				t.Errorf("%s has an import cycle: %s -> %s", glob, strings.Join(importers[i:], " -> "), module)
+				t.Errorf("%s has an import cycle: %s -> %s", language, strings.Join(importers[i:], " -> "), module)
 			}
 			if checked[module] {
 				return
@@ -36,23 +34,38 @@ func TestNoImportCycles(t *testing.T) {
 	}
 }
 
-// moduleImports returns the modules that each file imports, by the file's name without its extension.
-func moduleImports(t *testing.T, glob string, pattern *regexp.Regexp) map[string][]string {
+// pythonImports returns the modules that each module imports.
+func pythonImports(t *testing.T) map[string][]string {
+	statement := regexp.MustCompile(`(?m)^ *from \.(?:(\w+) import| import (\([^)]*|[\w, ]+))`)
+	name := regexp.MustCompile(`\w+`)
+	imports := map[string][]string{}
+	for _, file := range globFiles(t, "python/swath/*.py") {
+		module := strings.TrimSuffix(filepath.Base(file), ".py")
+		for _, m := range statement.FindAllStringSubmatch(readFile(t, file), -1) {
+			imports[module] = append(imports[module], name.FindAllString(m[1]+" "+m[2], -1)...)
+		}
+	}
+	return imports
+}
+
+// typeScriptImports returns the modules that each module of the dashboard imports, as paths without an extension.
+func typeScriptImports(t *testing.T) map[string][]string {
+	statement := regexp.MustCompile(`from '(\.[^']+)'`)
+	imports := map[string][]string{}
+	for _, file := range globFiles(t, "web/src/*/*.ts*") {
+		module := strings.TrimSuffix(file, filepath.Ext(file))
+		for _, m := range statement.FindAllStringSubmatch(readFile(t, file), -1) {
+			imports[module] = append(imports[module], filepath.Join(filepath.Dir(file), m[1]))
+		}
+	}
+	return imports
+}
+
+func globFiles(t *testing.T, pattern string) []string {
 	t.Helper()
-	files, err := filepath.Glob(glob)
+	files, err := filepath.Glob(pattern)
 	if err != nil {
 		t.Fatal(err)
 	}
-	name := regexp.MustCompile(`\w+`)
-	imports := map[string][]string{}
-	for _, file := range files {
-		module := strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
-		for _, m := range pattern.FindAllStringSubmatch(readFile(t, file), -1) {
-			imports[module] = append(imports[module], name.FindAllString(strings.Join(m[1:], " "), -1)...)
-		}
-	}
-	if len(imports) == 0 {
-		t.Fatalf("found no imports in %s", glob)
-	}
-	return imports
+	return files
 }

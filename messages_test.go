@@ -166,7 +166,7 @@ var releasedTextInOtherLanguages = regexp.MustCompile(`\bin_doubt\b|Swath-Person
 // only comments, because the names are released.
 func TestOtherLanguagesUseStandardTerms(t *testing.T) {
 	for _, pattern := range []string{
-		"web/src/*", "web/test/*.mjs", "python/*.py", "python/swath/*.py",
+		"web/src/*.*", "web/src/*/*", "web/test/*.mjs", "python/*.py", "python/swath/*.py",
 		"examples/*.md", "examples/*/*.*", "examples/*/*/*.py", "proto/swath/v1/*.proto",
 	} {
 		files, err := filepath.Glob(pattern)

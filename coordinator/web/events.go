@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -126,24 +125,6 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request, c *coordina
 // runRecoveringPanics runs a query that has its own goroutine. A panic ends only the query's stream.
 func (s *Server) runRecoveringPanics(name string, query func()) {
 	_ = panics.Query(s.opt.Log, name, func() error { query(); return nil }) // it is logged
-}
-
-// logEvent is output of a trial.
-type logEvent struct {
-	Attempt int    `json:"attempt"`
-	Stream  string `json:"stream"`
-	Text    string `json:"text"`
-}
-
-func followLog(ctx context.Context, c *coordinator.Coordinator, trial string, attempt int, out *eventStream) {
-	err := c.ReadLog(ctx, trial, attempt, 0, true, func(attempt int, name string, data []byte) bool {
-		b, err := json.Marshal(logEvent{attempt, name, strings.ToValidUTF8(string(data), "\uFFFD")})
-		return err == nil && out.send("log", b) == nil
-	})
-	if err != nil && ctx.Err() == nil {
-		b, _ := json.Marshal(errorResponse{messageWithoutClass(err)}) // a string always encodes
-		_ = out.send("log-error", b)                                  // the tab may have gone
-	}
 }
 
 // feeds are the sources of events for open tabs. Tabs that show the same page share one feed.

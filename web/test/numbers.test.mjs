@@ -2,23 +2,22 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { evaluateFilterIfSupported, fixEqualsAndQuoteValues } from '../src/expression'
-import { sampleAtPixels, hasDiverged, exponentialMovingAverage } from '../src/curvedata'
+import { evaluateFilterIfSupported, fixEqualsAndQuoteValues } from '../src/trials/expression'
+import { sampleAtPixels, hasDiverged, exponentialMovingAverage } from '../src/trials/curvedata'
 import {
   uniformFormatter,
   elideCommonAffixes,
   formatDuration,
-  formatElapsedAndRemaining,
   formatNumber,
   shortestUniqueNames,
   formatWithCommas,
   formatMeanWithMargin,
-} from '../src/format'
-import { bestSoFarHistory } from '../src/history'
-import { TrialKind, SweepModel, seedCountLookup } from '../src/model'
-import { columnTitle } from '../src/column'
-import { setLabels } from '../src/labels'
-import { sortedIndices } from '../src/order'
+} from '../src/ui/format'
+import { bestSoFarHistory } from '../src/trials/history'
+import { TrialKind, SweepModel, seedCountLookup } from '../src/trials/model'
+import { columnTitle } from '../src/trials/column'
+import { setLabels } from '../src/trials/labels'
+import { sortedIndices } from '../src/trials/order'
 import {
   valueRangeBetween,
   discreteScale,
@@ -28,8 +27,8 @@ import {
   logScale,
   jitteredAxisPositionsOf,
   chooseScale,
-} from '../src/scale'
-import { leaderboardEntries } from '../src/leaderboardentries'
+} from '../src/draw/scale'
+import { leaderboardEntries } from '../src/trials/leaderboardentries'
 import filters from './filters.json'
 
 test('a single = in a filter means ==, except within a text', () => {
@@ -405,12 +404,4 @@ test('without a summary, the leaderboard has the mean of each configuration', ()
     { row: 3, count: 2, mean: 6.5 },
     { row: 0, count: 2, mean: 5 },
   ])
-})
-
-test('a sweep that waits has no estimate of the time left', () => {
-  const counts = { total: 8, finished: 4, failed: 0, cancelled: 0, reused: 0, running: 0 }
-  const sweep = { ...counts, state: 'running', created: new Date(0).toISOString(), idle_seconds: 0 }
-  assert.match(formatElapsedAndRemaining(sweep, true, 40_000), /left$/)
-  assert.doesNotMatch(formatElapsedAndRemaining({ ...sweep, why: 'no worker is connected' }, true, 40_000), /left/)
-  assert.doesNotMatch(formatElapsedAndRemaining({ ...sweep, may_hang: true }, true, 40_000), /left/)
 })

@@ -1,0 +1,141 @@
+// What the HTTP API says about a sweep's results: its winners, and the effects of its parameters.
+
+import { type MetricKind } from './trials'
+
+// Configuration is a combination of parameters, with any seeds.
+export interface Configuration {
+  name: string
+  label: string // "lr=0.1, width=64"
+  params: Record<string, unknown>
+  trials: number[] // the indices of all its trials
+  best_trial?: number // the one with the best result, if any has one
+  count: number // how many of them count in the mean
+  stopped?: number
+  diverged?: number
+  failed?: number
+  over?: number // that break a metric constraint
+  mean: number | null
+  ci: number | null // half the width of its 95 % confidence interval
+  rival: boolean // whether it is a contender: it may be as good as the best one
+  undecided?: boolean // a contender that is far behind, and too noisy for that to be significant
+  unchecked?: boolean // it stays behind the leaders that were checked with more seeds
+  goals?: Record<string, number>
+  score?: Score | undefined // of a winner; the model copies it from the conclusion
+}
+
+// Score is the result that every page states for a winner.
+export interface Score {
+  value: number | null
+  ci: number | null // half the width of its 95 % confidence interval
+  count: number // 0 while no trial has finished
+  basis: 'trial' | 'fresh seed' // what it is the mean of
+}
+
+// Winner is the best configuration of a sweep, or of one value of its separate parameters.
+export interface Winner {
+  for?: string
+  best_trial: number
+  score: Score
+  feasible: boolean
+  yaml: string
+}
+
+// StoredModel describes a trial's last stored checkpoint.
+export interface StoredModel {
+  index: number
+  kept: boolean
+  step: number
+  value: number | null // of the objective at that step
+  size: number
+  note?: string // why a saved model is missing, or is not the final one
+  rerun?: string // the command that trains it again
+}
+
+// Effect is what a parameter does.
+export interface Effect {
+  parameter: string
+  sentence: string // empty if there are too few trials to tell
+  ci: number | null
+  step?: number // at which the trials were compared, if some were stopped early
+  interacts?: boolean // which level is better depends on the other parameters
+  levels: { label: string; mean: number | null; best: number | null; count: number }[]
+}
+
+// OtherMetric is a winner's value of another metric, at the step that the objective selected.
+export interface OtherMetric {
+  kind?: MetricKind
+  metric: string
+  label: string
+  text: string // the mean, with its interval
+  constant?: boolean // whether all trials have printed the same value
+}
+
+// SummaryLine is a labeled sentence of the summary.
+export interface SummaryLine {
+  label: string
+  text: string
+}
+
+export interface Conclusion {
+  others?: OtherMetric[] // the most relevant first
+  answer: string // in sentences; empty before there is a result
+  notes?: string[] // the caveats at its end
+  lines?: SummaryLine[] // what belongs beside the winner
+  own_notes?: string[] // with parts: the notes that do not come from a part
+  adaptive?: boolean // a search chose the configurations from earlier results
+  identical_seeds?: boolean
+  // Once the sweep has added seeds to settle its best configuration.
+  settle?: { settled: boolean; unfinished: boolean; text: string }
+  // gain is the lead of the best configuration.
+  baseline?: { trials: number[]; mean: number | null; gain: number | null; gain_ci: number | null }
+  // Suggested if a winner has one seed. baseline says that it adds seeds to the baseline, too.
+  check?: { best: number; seeds: number; trials: number; indices: number[]; baseline?: boolean }
+  max_settle_trials?: number
+  parts?: Conclusion[] // one for each value of the separate parameters
+  table?: PartsTable // with parts and a single objective
+  for?: string // in a part: "dataset mnist"
+  label?: string // the same as text for users: "dataset=mnist"
+  metric: string
+  goal?: 'minimize' | 'maximize'
+  score?: Score // of the best feasible configuration
+  settings: Configuration[] // the best first
+  count: number
+  tradeoffs?: Configuration[] // of several goals
+  effects: Effect[] // the largest first
+  unclear?: string[]
+  trials: number
+  stopped: number
+  short?: boolean // all trials were stopped early
+  names: string[] // the parameters in which configurations differ
+}
+
+// PartsTable has the best configuration for each value of the separate and compared parameters.
+export interface PartsTable {
+  compared: string[]
+  separate: string[]
+  rows: PartRow[]
+  caption: string
+}
+
+export interface PartRow {
+  for: string
+  label: string
+  method: string // the values of the compared parameters
+  problem: string // the values of the separate parameters
+  mean: number | null
+  ci: number | null
+  difference: number | null // to the best method of the problem
+  difference_ci: number | null
+  verdict?: 'best' | 'worse' | 'undecided' | 'infeasible'
+  configuration: string
+  best_trial?: number
+  others?: OtherMetric[]
+  caveats?: { kind: string; text: string }[] // why the comparison may be unfair to this method
+  notes?: string[]
+}
+
+export interface Importances {
+  // The most important first; low is 0 without a proven effect.
+  parameters: { parameter: string; importance: number; low: number; high: number }[]
+  note: string // what the shares are
+}

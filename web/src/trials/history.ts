@@ -1,0 +1,50 @@
+// The best result of a search as a function of the compute that it has used.
+
+import { memoizePerColumn } from '../draw/scale'
+import { type SweepModel, TrialKind } from './model'
+import { sortedIndices } from './order'
+
+export interface BestSoFarHistory {
+  // Whether compute is in seconds of trial time; imported trials may have no times, and are counted instead.
+  timed: boolean
+  total: number
+  // By row: the compute of all trials that had ended when this one did; NaN if it has not ended, or is filtered out.
+  spent: Float64Array
+  records: number[] // the rows that improved on all earlier ones
+  since: number // trials that have ended after the last record
+}
+
+const rowsByEndTime = memoizePerColumn((durations, rows, m): Int32Array => {
+  const start = (m as SweepModel).columns.find((c) => c.of === 'start')?.values
+  return sortedIndices(
+    Float64Array.from({ length: rows }, (_, r) =>
+      start && start[r]! > 0 ? start[r]! / 1e9 + (durations.values[r]! || 0) : r,
+    ),
+  )
+})
+
+// bestSoFarHistory includes the time of failed trials, but not their values.
+export function bestSoFarHistory(model: SweepModel): BestSoFarHistory {
+  const durations = model.column('duration_s')
+  const { kinds, ineligible, mask } = model
+  const results = model.result.values
+  const sign = model.maximize ? 1 : -1
+  const h: BestSoFarHistory = {
+    timed: durations.values.some((s) => s > 0),
+    total: 0,
+    spent: new Float64Array(model.rows).fill(NaN),
+    records: [],
+    since: 0,
+  }
+  let best = -Infinity
+  for (const r of rowsByEndTime(model, durations)) {
+    if (!mask[r] || kinds[r] === TrialKind.running || kinds[r] === TrialKind.none) continue
+    h.spent[r] = h.total += h.timed ? durations.values[r]! || 0 : 1
+    h.since++
+    if (ineligible[r] || !Number.isFinite(results[r]) || sign * results[r]! <= best) continue
+    best = sign * results[r]!
+    h.records.push(r)
+    h.since = 0
+  }
+  return h
+}

@@ -1,0 +1,273 @@
+// A cell for each pair of values of two parameters. It shows the best or the mean value of the objective, or the number
+// of trials.
+
+import { useMemo, useRef } from 'preact/hooks'
+import { type PlotArea, drawAxes } from '../draw/axes'
+import { colors, contrastingTextColor, cssColor, rampColorAt } from '../draw/colors'
+import { Figure } from '../draw/figure'
+import { type Pen } from '../draw/pen'
+import { type Scale, categoryScale, chooseScale, distinctValuesIfDiscrete, memoizePerColumn } from '../draw/scale'
+import { characterWidth, drawTooltip, formatTooltipLine } from '../draw/text'
+import { type Column, columnTitle, shortCategoryLabels, sortByImportance } from '../trials/column'
+import { type Range, type SweepModel, TrialKind, seedCountLookup } from '../trials/model'
+import { Select } from '../ui/controls'
+import { formatCount, formatNumber, uniformFormatter } from '../ui/format'
+import { useUrlParam } from '../ui/url'
+
+// Bins are the cells along one axis. A bin is a single value, or a range if the parameter has many values.
+interface Bins {
+  texts: string[]
+  binByRow: Int8Array // the bin of each trial; -1 for those without a value
+  range(i: number): Range
+}
+
+const axisBinsOf = memoizePerColumn((column: Column, rows: number): Bins => {
+  const binByRow = new Int8Array(rows)
+  const values = distinctValuesIfDiscrete(column, rows)
+  if (values) {
+    for (let r = 0; r < rows; r++) binByRow[r] = values.indexOf(column.values[r]!)
+    return {
+      texts: values.map((v) => shortCategoryLabels(column)?.[v] ?? formatNumber(v, 6)),
+      binByRow,
+      range: (i) => ({ low: values[i]!, high: values[i]! }),
+    }
+  }
+  const s: Scale = chooseScale(column, rows)
+  const n = 12
+  const edge = (i: number) => s.value(i / n)
+  // The first bin of a logarithmic axis may have a baseline of 0.
+  const middle = (i: number) => (s.log && edge(i) <= 0 ? edge(i) : (edge(i) + edge(i + 1)) / 2)
+  for (let r = 0; r < rows; r++) {
+    const v = column.values[r]!
+    binByRow[r] = v - v === 0 ? Math.min(n - 1, Math.max(0, Math.floor(s.at(v) * n))) : -1
+  }
+  return {
+    texts: Array.from({ length: n }, (_, i) => shortCategoryLabels(column)?.[edge(i)] ?? formatNumber(middle(i), 2)),
+    binByRow,
+    range: (i) => ({ low: edge(i), high: edge(i + 1) }),
+  }
+})
+
+// drawDivergedCell fills a cell in which all trials diverged. A cell without a trial is empty.
+function drawDivergedCell(pen: Pen, x: number, y: number, w: number, h: number): void {
+  pen.save()
+  pen.beginPath()
+  pen.rect(x, y, w, h)
+  pen.clip()
+  pen.strokeStyle = colors.diverged
+  pen.lineWidth = 1
+  pen.globalAlpha = 0.35
+  pen.beginPath()
+  for (let at = -h; at < w; at += 6) {
+    pen.moveTo(x + at, y + h)
+    pen.lineTo(x + at + h, y)
+  }
+  pen.stroke()
+  pen.restore()
+  pen.fillStyle = colors.ink
+  if (w > 4 * characterWidth && h > 14) pen.fillText('div.', x + w / 2, y + h / 2)
+}
+
+// drawRunningMark outlines a cell that has a running trial, whose early value is no result.
+function drawRunningMark(pen: Pen, x: number, y: number, w: number, h: number, isEmpty: boolean): void {
+  pen.save()
+  pen.strokeStyle = pen.fillStyle = colors.ink
+  pen.lineWidth = 1
+  pen.setLineDash([3, 3])
+  pen.beginPath()
+  pen.rect(x, y, w, h)
+  pen.stroke()
+  if (isEmpty && w > 8 * characterWidth && h > 14) pen.fillText('running', x + w / 2, y + h / 2)
+  pen.restore()
+}
+
+const isPartiallyTrained = (model: SweepModel, row: number): boolean =>
+  model.kinds[row] === TrialKind.stopped || model.kinds[row] === TrialKind.short
+
+interface Cell {
+  count: number
+  weight: number // of the trials: those of one configuration weigh as much as the single one of another
+  diverged: number // trials that diverged
+  running: number
+  sum: number
+  best: number
+}
+
+export function HeatMap({
+  model,
+  importanceOrder,
+  wide,
+}: {
+  model: SweepModel
+  importanceOrder: string[]
+  wide: boolean
+}) {
+  const order = sortByImportance(model.axisParameters, importanceOrder)
+  const [xName, setX] = useUrlParam('hx', order[0]?.name ?? '')
+  const [yName, setY] = useUrlParam('hy', order[1]?.name ?? '')
+  // The best of several seeds is luck.
+  const [show, setShow] = useUrlParam('hv', model.parameters.some((p) => p.label === 'seed') ? 'mean' : 'best')
+  const x = model.byName.get(xName) ?? order[0]
+  const y = model.byName.get(yName) ?? order[1]
+  const drawn = useRef<{ frame: PlotArea; bx: Bins; by: Bins; cells: Cell[] } | null>(null)
+  const pointer = useRef(-1)
+
+  const paint = useMemo(
+    () => (pen: Pen, width: number, height: number) => {
+      if (!x || !y) return
+      const [bx, by] = [axisBinsOf(model, x), axisBinsOf(model, y)]
+      const [nx, ny] = [bx.texts.length, by.texts.length]
+      const cells: Cell[] = Array.from({ length: nx * ny }, () => ({
+        count: 0,
+        weight: 0,
+        diverged: 0,
+        running: 0,
+        sum: 0,
+        best: NaN,
+      }))
+      const v = model.best.values
+      const { ineligible, kinds } = model
+      const isRunning = (r: number) => kinds[r] === TrialKind.running
+      const isCounted = (r: number) =>
+        !ineligible[r] &&
+        !isRunning(r) &&
+        (!isPartiallyTrained(model, r) || model.comparesAtCommonStep) &&
+        v[r]! - v[r]! === 0
+      const seeds = seedCountLookup(model, isCounted)
+      for (const r of model.shown) {
+        const i = bx.binByRow[r]!
+        const j = by.binByRow[r]!
+        if (i < 0 || j < 0) continue
+        const f = cells[j * nx + i]!
+        if (kinds[r] === TrialKind.diverged) f.diverged++
+        if (isRunning(r)) f.running++
+        if (!isCounted(r)) continue
+        const weight = 1 / seeds(r)
+        f.count++
+        f.weight += weight
+        f.sum += v[r]! * weight
+        if (!(model.maximize ? f.best >= v[r]! : f.best <= v[r]!)) f.best = v[r]!
+      }
+      const frame = drawAxes(
+        pen,
+        width,
+        height,
+        categoryScale(bx.texts),
+        categoryScale(by.texts),
+        columnTitle(x),
+        columnTitle(y),
+      )
+      drawn.current = { frame, bx, by, cells }
+      const value = (cell: Cell) =>
+        show === 'trials' ? cell.count : show === 'mean' ? cell.sum / cell.weight : cell.best
+      const most = Math.max(...cells.map((f) => f.count))
+      const ramp = model.colorRampOf()
+      const factor = show === 'trials' ? 1 : (model.best.factor ?? 1)
+      const format = uniformFormatter(
+        cells.filter((f) => f.count).map((f) => value(f) * factor),
+        undefined,
+        3,
+      )
+      const [w, h] = [frame.w / nx, frame.h / ny]
+      const cornerOf = (k: number) =>
+        [frame.x + (k % nx) * w, frame.y + frame.h - (Math.floor(k / nx) + 1) * h] as const
+      cells.forEach((f, k) => {
+        const [left, low] = cornerOf(k)
+        pen.textAlign = 'center'
+        pen.textBaseline = 'middle'
+        if (f.count === 0) {
+          if (f.diverged > 0) drawDivergedCell(pen, left + 0.5, low + 0.5, w - 1, h - 1)
+          return
+        }
+        const color = rampColorAt(show === 'trials' ? f.count / most : ramp.at(value(f)))
+        pen.fillStyle = cssColor(color)
+        pen.fillRect(left + 0.5, low + 0.5, w - 1, h - 1)
+        const text = show === 'trials' ? String(f.count) : format(value(f) * factor)
+        if (text.length * characterWidth < w - 4 && h > 14) {
+          pen.fillStyle = contrastingTextColor(color)
+          pen.fillText(text, left + w / 2, low + h / 2)
+        }
+      })
+      cells.forEach((f, k) => {
+        const [left, low] = cornerOf(k)
+        if (f.running > 0) drawRunningMark(pen, left + 2, low + 2, w - 4, h - 4, f.count + f.diverged === 0)
+      })
+    },
+    [model, x, y, show],
+  )
+
+  const cellIndexAt = (px: number, py: number): number => {
+    const d = drawn.current
+    if (!d) return -1
+    const i = Math.floor(((px - d.frame.x) / d.frame.w) * d.bx.texts.length)
+    const j = Math.floor((1 - (py - d.frame.y) / d.frame.h) * d.by.texts.length)
+    return i >= 0 && j >= 0 && i < d.bx.texts.length && j < d.by.texts.length ? j * d.bx.texts.length + i : -1
+  }
+
+  if (!x || !y) return null
+  const early = model.comparesAtCommonStep
+    ? 0
+    : model.shown.reduce((n, r) => n + Number(isPartiallyTrained(model, r)), 0)
+  const running = model.shown.reduce((n, r) => n + Number(model.kinds[r] === TrialKind.running), 0)
+  const { beyond, from: palest } = model.colorRampOf()
+  const names = model.parameters.map((p): [string, string] => [p.name, columnTitle(p)])
+  return (
+    <Figure
+      wide={wide}
+      title="Heat map"
+      name={`${model.sweep}-heatmap`}
+      label={`${show} ${model.best.label} by ${x.label} and ${y.label}`}
+      height={300}
+      model={model}
+      draw={paint}
+      drawOverlay={(pen, width) => {
+        const d = drawn.current
+        const f = d?.cells[pointer.current]
+        if (!d || !f) return
+        const nx = d.bx.texts.length
+        const [i, j] = [pointer.current % nx, Math.floor(pointer.current / nx)]
+        const px = d.frame.x + ((i + 0.5) / nx) * d.frame.w
+        const py = d.frame.y + (1 - (j + 0.5) / d.by.texts.length) * d.frame.h
+        const formatResult = (v: number) => formatNumber(v * (model.best.factor ?? 1))
+        drawTooltip(
+          pen,
+          width,
+          px,
+          py,
+          [
+            formatTooltipLine(columnTitle(x), d.bx.texts[i]!),
+            formatTooltipLine(columnTitle(y), d.by.texts[j]!),
+            f.count
+              ? `${formatCount(f.count, 'trial')}: best ${formatResult(f.best)}, mean ${formatResult(f.sum / f.weight)}`
+              : f.diverged || f.running
+                ? ''
+                : 'no trial',
+            f.diverged ? `${formatCount(f.diverged, 'trial')} diverged` : '',
+            f.running ? `${formatCount(f.running, 'trial')} running` : '',
+          ].filter(Boolean),
+        )
+      }}
+      onMove={(px, py) => {
+        pointer.current = cellIndexAt(px, py)
+      }}
+      onLeave={() => {
+        pointer.current = -1
+      }}
+      onClick={(px, py) => {
+        const k = cellIndexAt(px, py)
+        const d = drawn.current
+        if (k < 0 || !d) return
+        model.setBrush(x.name, d.bx.range(k % d.bx.texts.length))
+        model.setBrush(y.name, d.by.range(Math.floor(k / d.bx.texts.length)))
+      }}
+      controls={
+        <>
+          <Select label="x" value={x.name} options={names} onChange={setX} />
+          <Select label="y" value={y.name} options={names} onChange={setY} />
+          <Select label="show" value={show} options={['best', 'mean', 'trials']} onChange={setShow} />
+        </>
+      }
+      note={`Click a cell to filter.${running > 0 ? ` Dashed: ${formatCount(running, 'running trial')}, not counted yet.` : ''}${show !== 'trials' && beyond ? ` Cells ${model.maximize ? 'below' : 'above'} ${model.format(model.best, palest)} have the same color.` : ''}${early > 0 ? ` Excluded: ${formatCount(early, 'trial')} ${model.budget ? 'with a smaller budget' : 'stopped early'}.` : ''}${show !== 'trials' && model.violationsColumn?.texts?.some(Boolean) ? ' Infeasible trials are excluded.' : ''}`}
+    />
+  )
+}
