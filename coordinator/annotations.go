@@ -30,6 +30,7 @@ func (c *Coordinator) Annotate(ctx context.Context, change sweeps.AnnotationChan
 		}
 	}
 	entry := &sweeps.AuditEntry{Command: "tag", Sweep: sw.ID, Target: sw.Name, Detail: change.String()}
+	defer c.watchers.Notify(sw.ID)
 	return c.sendRequest(ctx, request{audit: entry, annotation: &change}.withUserFrom(ctx))
 }
 

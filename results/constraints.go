@@ -47,9 +47,14 @@ const violationsColumn = "violations"
 var violationsField = asShadowable(field{name: breaksColumn, kind: text, get: func(c Cursor) value { return textValue(strings.Join(c.violatedConstraints(), ", ")) }})
 
 // violatedConstraints names the constraints that the trial violates.
-func (c Cursor) violatedConstraints() []string {
+func (c Cursor) violatedConstraints() []string { return c.violationsOf(c.objectives.MetricConstraints) }
+
+func (c Cursor) violationsOf(constraints sweeps.MetricConstraints) []string {
+	if len(constraints) == 0 {
+		return nil
+	}
 	state, class := c.value(columns.Key{Name: columns.State}).str, c.value(columns.Key{Name: columns.Class}).str
-	return c.objectives.MetricConstraints.DescribeViolations(c.lastValue, ranToEnd(sweeps.TrialState(state), sweeps.Class(class)))
+	return constraints.DescribeViolations(c.lastValue, ranToEnd(sweeps.TrialState(state), sweeps.Class(class)))
 }
 
 // ranToEnd reports whether a trial had the chance to report all metrics, so that a missing one violates its constraint. Other trials

@@ -2,21 +2,26 @@ package results
 
 import (
 	"encoding/json"
+	"math"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
 	"swath/sweeps"
 )
 
-// The dashboard finds the trials of most filters itself. Its tests hold it to the same table.
-func TestPageAndCoordinatorFilterAlike(t *testing.T) {
-	var table struct {
-		Rows  []map[string]any
-		Known map[string]string // what the page evaluates: a 1 for each row that matches
-		Other map[string]string // what only the coordinator evaluates
-		Wrong []string
-	}
+// filterTable has trials, their columns as the page gets them, and filters. The dashboard's tests read it too.
+type filterTable struct {
+	Rows    []map[string]any
+	Columns []Data
+	Known   map[string]string // what the page evaluates: a 1 for each row that matches
+	Other   map[string]string // what only the coordinator evaluates
+	Wrong   []string
+}
+
+func readFilterTable(t *testing.T) (table filterTable, rows []Row) {
+	t.Helper()
 	b, err := os.ReadFile("../web/test/filters.json")
 	if err != nil {
 		t.Fatal(err)
@@ -24,20 +29,46 @@ func TestPageAndCoordinatorFilterAlike(t *testing.T) {
 	if err := json.Unmarshal(b, &table); err != nil {
 		t.Fatal(err)
 	}
-	var rows []Row
 	for i, values := range table.Rows {
 		r := Row{Index: int64(i), State: sweeps.TrialFinished, Params: sweeps.Params{}}
 		for name, v := range values {
-			if loss, is := v.(float64); is && name == "loss" {
-				r.Metrics, r.Best = map[string]float64{"val/loss": loss}, map[string]float64{"val/loss": loss}
-			} else if whole, is := v.(float64); is && name == "width" {
-				r.Params[name] = int64(whole)
+			if loss, is := v.(float64); is && name == "val/loss" {
+				r.Metrics, r.Best = map[string]float64{name: loss}, map[string]float64{name: loss}
 			} else {
-				r.Params[name] = v
+				r.Params[name] = withIntegers(v)
 			}
 		}
 		rows = append(rows, r)
 	}
+	return table, rows
+}
+
+func withIntegers(v any) any {
+	if items, is := v.([]any); is {
+		for i := range items {
+			items[i] = withIntegers(items[i])
+		}
+	}
+	if f, is := v.(float64); is && f == math.Trunc(f) {
+		return int64(f)
+	}
+	return v
+}
+
+func TestColumnsCarryTheirTypesAndLiterals(t *testing.T) {
+	table, rows := readFilterTable(t)
+	data := dataOf(t, "", rows)
+	for _, want := range table.Columns {
+		got := data[slices.IndexFunc(data, func(c Data) bool { return c.Label == want.Label })]
+		if got.Expr != want.Expr || got.Type != want.Type || !slices.Equal(got.Literals, want.Literals) {
+			t.Errorf("%s is %s of type %s with %q, want %+v", want.Label, got.Expr, got.Type, got.Literals, want)
+		}
+	}
+}
+
+// The dashboard finds the trials of most filters itself.
+func TestPageAndCoordinatorFilterAlike(t *testing.T) {
+	table, rows := readFilterTable(t)
 	fields := datasetOf(rows).observedFields("rate", "width", "name")
 	match := func(filter string) (string, error) {
 		f, err := Compile(filter, fields)

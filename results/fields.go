@@ -5,7 +5,6 @@ import (
 	"maps"
 	"reflect"
 	"slices"
-	"strings"
 
 	"swath/sweeps"
 	"swath/sweeps/columns"
@@ -273,24 +272,6 @@ func (f *Fields) Names() []string {
 	var list []string
 	for _, c := range AllColumns(*f) {
 		list = append(list, c.Name())
-	}
-	return list
-}
-
-// ExpressionNames returns the names of all columns as an expression needs them, such as params["batch-size"].
-func (f *Fields) ExpressionNames() []string {
-	list := f.Names()
-	for i, name := range list {
-		rest, isBest := strings.CutPrefix(name, nsBest+".")
-		switch {
-		case dottedIdentifier.MatchString(name): // needs no quotes
-		case slices.Contains(f.params.list, name):
-			list[i] = qualifiedName(nsParams, name)
-		case slices.Contains(f.metrics.list, name):
-			list[i] = qualifiedName(nsMetrics, name)
-		case isBest:
-			list[i] = qualifiedName(nsBest, rest)
-		}
 	}
 	return list
 }

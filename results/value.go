@@ -180,10 +180,10 @@ func compareIntFloat(i int64, f float64) int {
 	return cmp.Compare(0, f-whole)
 }
 
-// equal reports whether two values are the same. NaN and missing values are not equal to any value.
+// equal reports whether two values are the same. NaN and missing values are not equal to any value, but lists may contain null.
 func equal(a, b value) bool {
 	if a.kind == list && b.kind == list {
-		return slices.EqualFunc(a.items(), b.items(), func(x, y any) bool { return equal(valueOf(x), valueOf(y)) })
+		return slices.EqualFunc(a.items(), b.items(), func(x, y any) bool { return (x == nil && y == nil) || equal(valueOf(x), valueOf(y)) })
 	}
 	order, ok := compare(a, b)
 	return (ok && order == 0) || nearlyEqual(a, b)

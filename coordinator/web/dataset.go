@@ -1,7 +1,6 @@
 package web
 
 import (
-	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -23,7 +22,8 @@ type dataset struct {
 	file        *spec.Spec
 	annotations map[int64]sweeps.Annotation
 	parts       []*dataset // of a joint dataset: one for each of its sweeps
-	readAt      time.Time
+	revision    revision
+	readAt      time.Time // every earlier change is included
 
 	throttle throttle // during its cooldown, the trials of a running sweep are not read again
 
@@ -114,10 +114,11 @@ func (d *datasetCache) get(c *coordinator.Coordinator, name string) (*dataset, e
 	if err != nil {
 		return nil, err
 	}
+	now := revisionOf(sw, annotations)
 	entry := d.entryFor(sw.ID)
 	entry.mu.Lock()
 	defer entry.mu.Unlock()
-	if old := entry.data; old != nil && old.coordinator == c && reflect.DeepEqual(old.annotations, annotations) && old.isRecentEnough(sw) {
+	if old := entry.data; old != nil && old.coordinator == c && old.isRecentEnough(sw, now) {
 		return old, nil
 	}
 	file, err := spec.ParseSweep(sw)
@@ -139,7 +140,10 @@ func (d *datasetCache) get(c *coordinator.Coordinator, name string) (*dataset, e
 			return c.EachPoint(sweeps.TrialKey{Sweep: sw.ID, Index: index}, metric, fn)
 		},
 	}
-	next := &dataset{Dataset: results.NewDataset(source, watch.startTime), source: source, coordinator: c, sweep: sw, file: file, annotations: annotations, readAt: time.Now()}
+	next := &dataset{
+		Dataset: results.NewDataset(source, watch.startTime), source: source, coordinator: c, sweep: sw, file: file, annotations: annotations,
+		revision: now, readAt: watch.startTime,
+	}
 	next.throttle.addCooldownFor(watch.busyTime())
 	entry.data = next
 	return next, nil
@@ -161,30 +165,37 @@ func (d *datasetCache) getCombined(c *coordinator.Coordinator, names []string) (
 		combined.parts = append(combined.parts, part)
 		sources = append(sources, part.source)
 		ids = append(ids, string(part.sweep.ID))
+		combined.revision = combined.revision.plus(part.revision)
+		if !part.sweep.State.Terminal() && part.readAt.Before(combined.readAt) {
+			combined.readAt = part.readAt
+		}
 	}
 	entry := d.entryFor(sweeps.SweepID(strings.Join(ids, ",")))
 	entry.mu.Lock()
 	defer entry.mu.Unlock()
 	if entry.data == nil || !slices.Equal(entry.data.parts, combined.parts) {
-		combined.Dataset = results.JointDataset(sources, combined.readAt)
+		combined.Dataset = results.JointDataset(sources, time.Now())
 		combined.file = combined.parts[0].file
 		entry.data = combined
 	}
 	return entry.data, nil
 }
 
-// isRecentEnough reports whether the dataset may still answer queries about the sweep.
-func (d *dataset) isRecentEnough(sw *sweeps.Sweep) bool {
-	if sw.State.Terminal() {
-		return d.isFinalAndUnchanged(sw)
+// partsOrSelf returns the dataset of each sweep.
+func (d *dataset) partsOrSelf() []*dataset {
+	if d.parts == nil {
+		return []*dataset{d}
 	}
-	return time.Since(d.readAt) < minDatasetLifetime || d.throttle.remainingCooldown() > 0
+	return d.parts
 }
 
-// isFinalAndUnchanged reports whether the sweep has ended, and has not changed since its trials were read.
-func (d *dataset) isFinalAndUnchanged(sw *sweeps.Sweep) bool {
-	cached := d.sweep
-	isFinal := sw.State.Terminal() && sw.Counts.Running == 0
-	return isFinal && cached.Counts == sw.Counts && cached.Ended.Equal(sw.Ended) &&
-		len(cached.Reread) == len(sw.Reread) && len(cached.Versions) == len(sw.Versions)
+// isRecentEnough reports whether the dataset may still answer queries about the sweep. A user's change shows at once.
+func (d *dataset) isRecentEnough(sw *sweeps.Sweep, now revision) bool {
+	switch {
+	case now.Settings != d.revision.Settings, now.Annotations != d.revision.Annotations:
+		return false
+	case sw.State.Terminal():
+		return sw.Counts.Running == 0 && now == d.revision
+	}
+	return time.Since(d.readAt) < minDatasetLifetime || d.throttle.remainingCooldown() > 0
 }

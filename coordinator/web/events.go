@@ -7,16 +7,14 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"swath/coordinator"
 	"swath/internal/panics"
 	"swath/internal/retry"
-	"swath/results"
-	"swath/results/apijson"
 	"swath/sweeps"
-	"swath/sweeps/spec"
 )
 
 // A browser allows six connections to a server, and all its tabs share them. So a tab uses one stream of events for
@@ -45,7 +43,8 @@ const keepAliveInterval = 15 * time.Second
 // serveEvents streams the changes of what a tab shows: the home page, or a sweep and the output of a trial. Its parameters are:
 //
 //	sweep=NAME           the progress of this sweep, instead of the home page
-//	quiet=true           neither of them
+//	sweep=A,B            the revision of these sweeps
+//	quiet=true           none of them
 //	log=TRIAL&attempt=N  also the output of a trial
 //	final=true           an "end" event at shutdown, and some time to fetch the final state
 func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
@@ -57,13 +56,23 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request, c *coordina
 	case name == "":
 		feed = s.feeds.subscribe(r.Context(), "", func(ctx context.Context, publish func([]byte)) { s.publishHomeUpdates(ctx, c, publish) })
 	default:
-		sw, err := c.SweepRecord(sweeps.SweepID(name))
-		if err != nil {
-			return err
+		var ids []sweeps.SweepID
+		for name := range strings.SplitSeq(name, ",") {
+			sw, err := c.SweepRecord(sweeps.SweepID(name))
+			if err != nil {
+				return err
+			}
+			if !slices.Contains(ids, sw.ID) {
+				ids = append(ids, sw.ID)
+			}
 		}
 		event = "sweep"
-		feed = s.feeds.subscribe(r.Context(), string(sw.ID), func(ctx context.Context, publish func([]byte)) {
-			s.runRecoveringPanics("the event stream", func() { s.publishSweepProgress(ctx, c, sw, publish) })
+		publishUpdates := s.publishSweepProgress
+		if len(ids) > 1 {
+			event, publishUpdates = "sweeps", publishRevisions
+		}
+		feed = s.feeds.subscribe(r.Context(), fmt.Sprint(ids), func(ctx context.Context, publish func([]byte)) {
+			s.runRecoveringPanics("the event stream", func() { publishUpdates(ctx, c, ids, publish) })
 		})
 	}
 
@@ -140,7 +149,7 @@ type feed struct {
 }
 
 // subscribe returns a channel with the messages that run sends, until ctx is done. A slow tab misses messages, but never the
-// latest. It notices a gap by the counts of trials, and asks again.
+// latest. It notices a gap by the revision, and asks again.
 func (f *feeds) subscribe(ctx context.Context, key string, run func(ctx context.Context, publish func([]byte))) <-chan []byte {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -235,107 +244,4 @@ func (s *Server) publishHomeUpdates(ctx context.Context, c *coordinator.Coordina
 			return
 		}
 	}
-}
-
-// progressEvent is the message about a sweep that has changed.
-type progressEvent struct {
-	Sweep         sweepSummary  `json:"sweep"`
-	RunningTrials []results.Row `json:"running"` // at most 100
-	EndedTrials   []results.Row `json:"ended"`   // since the last message; null if there were more than maxEndedPerEvent, or some may be missing
-	// Attempts has what the rows leave out, by the trial's index; null if EndedTrials is.
-	Attempts       map[int64]attemptStatus `json:"more"`
-	Notes          []string                `json:"notes"`
-	Warnings       []apijson.Warning       `json:"warnings"`
-	Workers        int                     `json:"workers"`
-	Slots          int                     `json:"slots"`
-	CooldownMillis int64                   `json:"rest"` // for so many milliseconds the page should send no requests on its own
-}
-
-// maxEndedPerEvent bounds the ended trials in a message. A tab that lacks trials requests all columns again.
-const maxEndedPerEvent = 300
-
-func (s *Server) publishSweepProgress(ctx context.Context, c *coordinator.Coordinator, sw *sweeps.Sweep, publish func([]byte)) {
-	var objectives results.Objectives
-	objective := ""
-	if file, err := spec.ParseSweep(sw); err == nil {
-		objectives = results.ObjectivesOf(file)
-		objective = file.Objective.Name
-	}
-	missed := false // trials may have ended that no message contained
-	for {
-		var last *sweeps.Sweep
-		err := c.Watch(ctx, string(sw.ID), func(p *sweeps.Progress) error {
-			now := time.Now()
-			m := progressEvent{Sweep: summaryOf(&p.SweepStatus), RunningTrials: rowsOf(p.Running, objectives, now), Workers: p.Workers, Slots: p.Slots}
-			m.Sweep.WaitReason = describeWait(ctx, c, &p.SweepStatus)
-			m.Notes = append([]string{}, p.AllWarnings.Notes()...)
-			m.Warnings = apijson.FromWarnings(p.AllWarnings)
-			if len(p.EndedTrials) <= maxEndedPerEvent && !missed {
-				var ended []*sweeps.Trial
-				for _, t := range p.EndedTrials { // the output of running trials would have to be parsed for every message
-					t, err := c.WithAllMetrics(p.Sweep, t)
-					if err != nil {
-						return err
-					}
-					ended = append(ended, t)
-				}
-				m.EndedTrials = rowsOf(ended, objectives, now)
-				m.Attempts = attemptStatuses(slices.Concat(p.Running, p.EndedTrials), objective)
-			}
-			if !p.State.Terminal() {
-				m.CooldownMillis = s.throttle.remainingCooldown().Milliseconds()
-			}
-			missed = false
-			last = p.Sweep
-			b, err := marshalWithout(m, c.SecretsOf(p.Sweep))
-			if err != nil {
-				return err
-			}
-			publish(b)
-			if len(p.EndedTrials) > maxEndedPerEvent { // trials end faster than tabs can follow: the counts are enough, once a second
-				retry.Wait(ctx, homeInterval)
-			}
-			return nil
-		})
-		if err != nil {
-			return
-		}
-		// The sweep has ended. A rerun may revive it, and end again before the next look, so its end time is compared.
-		for now := last; now.State.Terminal() && now.Ended.Equal(last.Ended); {
-			if !retry.Wait(ctx, homeInterval) {
-				return
-			}
-			if now, err = c.SweepRecord(sw.ID); err != nil {
-				return
-			}
-		}
-		missed = true
-	}
-}
-
-// attemptStatus says how the latest ended attempt of a trial ended, when the latest one started, and at which step the objective is.
-type attemptStatus struct {
-	Class sweeps.Class `json:"class,omitempty"`
-	Start int64        `json:"start"` // in nanoseconds since 1970
-	Step  *int64       `json:"last_step,omitempty"`
-}
-
-func attemptStatuses(trials []*sweeps.Trial, objective string) map[int64]attemptStatus {
-	all := map[int64]attemptStatus{}
-	for _, t := range trials {
-		m := attemptStatus{Class: t.Outcome.Class, Start: t.Started.UnixNano()}
-		if summary, has := t.Metrics[objective]; has {
-			m.Step = &summary.LastStep
-		}
-		all[t.Index] = m
-	}
-	return all
-}
-
-func rowsOf(trials []*sweeps.Trial, objectives results.Objectives, now time.Time) []results.Row {
-	rows := make([]results.Row, 0, len(trials))
-	for _, t := range trials {
-		rows = append(rows, results.FromTrial(t, objectives, now))
-	}
-	return rows
 }

@@ -79,13 +79,9 @@ func (s *Server) serveMeanCurves(w http.ResponseWriter, r *http.Request, c *coor
 // readRequestedCurves returns the curves of the rows, by trial number. If the dataset has several sweeps, it replaces the index of each
 // row with its number, and adds the parameter "sweep".
 func readRequestedCurves(r *http.Request, c *coordinator.Coordinator, d *dataset, rows []results.Row) (map[int64][]plot.Point, error) {
-	parts := d.parts
-	if parts == nil {
-		parts = []*dataset{d}
-	}
 	metric := r.FormValue("metric")
 	points := map[int64][]plot.Point{}
-	for sweepPosition, part := range parts {
+	for sweepPosition, part := range d.partsOrSelf() {
 		var indices []int64
 		for i := range rows {
 			row := &rows[i]

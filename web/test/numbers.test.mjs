@@ -14,9 +14,12 @@ import {
   formatMeanWithMargin,
 } from '../src/ui/format'
 import { bestSoFarHistory } from '../src/trials/history'
-import { TrialKind, SweepModel, seedCountLookup } from '../src/trials/model'
-import { columnTitle } from '../src/trials/column'
-import { setLabels } from '../src/trials/labels'
+import { brushExpression, brushOf, brushTest, parseBrushes, serializeBrushes } from '../src/trials/brush'
+import { withUpdates } from '../src/trials/data'
+import { applyFilter } from '../src/trials/filter'
+import { SweepModel } from '../src/trials/model'
+import { TrialKind, Trials } from '../src/trials/trials'
+import { colorRampOf, shadesOf } from '../src/draw/shade'
 import { sortedIndices } from '../src/trials/order'
 import {
   valueRangeBetween,
@@ -67,7 +70,7 @@ test('sortedIndices agrees with a comparison sort, including for special values'
         if (x !== x || y !== y) return Number(x !== x) - Number(y !== y) || a - b
         return before(x, y) ? -1 : before(y, x) ? 1 : a - b
       })
-      assert.deepEqual([...sortedIndices(values, values.length, down)], want, `${[...values]}, down: ${down}`)
+      assert.deepEqual([...sortedIndices(values, down)], want, `${[...values]}, down: ${down}`)
     }
   }
 })
@@ -78,27 +81,87 @@ test('a curve of one point is visible in a density', () => {
 })
 
 // The coordinator's tests read the same table: results/dashboardfilter_test.go.
+const literalOf = (v) =>
+  Array.isArray(v) ? `[${v.map(literalOf).join(', ')}]` : v === null ? 'nil' : JSON.stringify(v)
+const tableColumns = filters.columns.map((c) => ({
+  ...c,
+  name: c.label,
+  texts: c.literals?.map((literal) => (literal.startsWith('"') ? JSON.parse(literal) : literal.replace('nil', 'null'))),
+  values: Float64Array.from(filters.rows, ({ [c.label]: v }) =>
+    v === undefined ? NaN : (c.literals?.indexOf(literalOf(v)) ?? v),
+  ),
+}))
+const tableColumn = (name) => tableColumns.find((c) => c.name === name)
+
 test('evaluateFilterIfSupported agrees with the coordinator, and returns null for unsupported filters', () => {
-  const texts = [...new Set(filters.rows.flatMap((r) => r.name ?? []))]
-  const numbers = (name) => ({ values: Float64Array.from(filters.rows, (r) => r[name] ?? NaN) })
-  const columns = new Map([
-    ['rate', numbers('rate')],
-    ['width', numbers('width')],
-    [
-      'name',
-      { values: Float64Array.from(filters.rows, (r) => (r.name === undefined ? NaN : texts.indexOf(r.name))), texts },
-    ],
-    ['metrics["val/loss"]', numbers('loss')],
-    ['best["val/loss"]', numbers('loss')],
-  ])
+  const columns = [...tableColumns, { ...tableColumn('val/loss'), expr: 'best["val/loss"]' }]
   const found = (where) => evaluateFilterIfSupported(where, columns, filters.rows.length)?.join('') ?? null
   for (const [where, want] of Object.entries(filters.known)) assert.equal(found(where), want, where)
   for (const where of [...Object.keys(filters.other), ...filters.wrong]) assert.equal(found(where), null, where)
 })
 
+test('a brush selects what its expression does on the coordinator', () => {
+  for (const [name, low, high, want] of [
+    ['aug', 1, 1, 'aug == true'],
+    ['aug', 0, 1, 'aug in [false, true]'],
+    ['aug', 1, 2, '(aug == true || aug == nil)'],
+    ['clip', 2, 2, 'clip == nil'],
+    ['layers', 1, 1, 'layers == [3]'],
+    ['layers', 1, 2, 'layers in [[3], [nil, "a"]]'],
+    ['feat', 1, 1, 'feat == 10'],
+    ['feat', 2, 2, 'feat == "10"'],
+    ['opt', 0, 0, 'opt == "null"'],
+    ['batch-size', 16, 16, 'params["batch-size"] == 16'],
+    ['rate', 0.1 * 3 - 0.1, Infinity, 'rate >= 0.2'],
+  ]) {
+    const column = tableColumn(name)
+    const brush = brushOf(column, { low, high })
+    assert.equal(brushExpression(column, brush), want)
+    assert.equal(
+      column.values.map(brushTest(column, brush)).join(''),
+      { ...filters.known, ...filters.other }[want],
+      want,
+    )
+  }
+  assert.equal(brushOf(tableColumn('rate'), { low: -Infinity, high: Infinity }), null)
+})
+
+test('an address keeps the values of its brushes, and says so if one cannot be applied', () => {
+  const columnsOf = (...columns) => new Map(columns.map((c) => [c.name, c]))
+  const opt = (...literals) => ({ name: 'opt', expr: 'opt', type: 'text', literals })
+  const before = opt('"lion"', '"sgd"')
+  const address = serializeBrushes(new Map([[before, brushOf(before, { low: 1, high: 1 })]]))
+  const after = opt('"adam"', '"lion"', '"sgd"')
+  assert.deepEqual([0, 1, 2].map(brushTest(after, parseBrushes(address, columnsOf(after)).brushes.get(after))), [
+    false,
+    false,
+    true,
+  ])
+  const rate = tableColumn('rate')
+  const columns = columnsOf(after, rate, tableColumn('clip'))
+  assert.deepEqual(parseBrushes('rate:0.1:Infinity', columns), {
+    brushes: new Map([[rate, { low: 0.1 }]]),
+    isComplete: true,
+  })
+  for (const text of [
+    'opt:1:1',
+    'clip:0:0',
+    'gone:1:2',
+    'rate:x:y',
+    '{"opt":{"low":1}}',
+    '{"rate":{}}',
+    '{"rate":{"literals":1}}',
+    '{"rate',
+    '%',
+  ])
+    assert.deepEqual(parseBrushes(text, columns), { brushes: new Map(), isComplete: false }, text)
+})
+
 test('a brush takes what lies between its ends', () => {
   assert.deepEqual(valueRangeBetween(linearScale(0, 10), 0.25, 0.5), { low: 2.5, high: 5 })
   assert.deepEqual(valueRangeBetween(linearScale(0, 10), 0.5, -1), { low: -Infinity, high: 5 })
+  const { low, high } = valueRangeBetween(logScale(1e-5, 1e-1), 0.123456, 0.87654)
+  assert.equal(brushExpression({ expr: 'lr' }, brushOf({}, { low, high })), 'lr >= 0.0000312 && lr <= 0.0321')
   const sizes = discreteScale([2, 4, 8, 16]) // each has a quarter of the axis, and its value is in the middle
   assert.deepEqual(valueRangeBetween(sizes, 0.3, 0.7), { low: 4, high: 8 })
   assert.equal(valueRangeBetween(sizes, 0.2, 0.3), null)
@@ -107,25 +170,25 @@ test('a brush takes what lies between its ends', () => {
 test('a scale fits its column', () => {
   const column = (of, values, more) => ({ name: 'x', label: 'x', of, values: Float64Array.from(values), ...more })
   const rates = Array.from({ length: 100 }, (_, i) => 10 ** (-5 + i / 25))
-  assert.ok(chooseScale(column('parameter', rates), 100).log)
-  assert.deepEqual(chooseScale(column('parameter', [16, 2, NaN, 2, 8], { choices: true }), 5).values, [2, 8, 16])
-  assert.equal(distinctValuesIfDiscrete(column('parameter', rates), 100), null)
+  assert.ok(chooseScale(column('parameter', rates)).log)
+  assert.deepEqual(chooseScale(column('parameter', [16, 2, NaN, 2, 8], { choices: true })).values, [2, 8, 16])
+  assert.equal(distinctValuesIfDiscrete(column('parameter', rates)), null)
   // The first trials of a random search have few values, but these are no steps of the axis.
-  const first = chooseScale(column('parameter', [0.05, 0.002, 0.9], { log: true }), 3)
+  const first = chooseScale(column('parameter', [0.05, 0.002, 0.9], { scale: 'log' }))
   assert.deepEqual([first.log, first.texts], [true, undefined])
   assert.ok(Math.abs(logScale(1, 100).at(10) - 0.5) < 1e-12)
 })
 
 test('a logarithmic axis has a place for a baseline of 0', () => {
   const values = Float64Array.from([0, 1e-4, 1e-3, 0.06, 0.07, 0.08, 0.1, NaN])
-  const column = { name: 'lr', label: 'lr', of: 'parameter', values, log: true }
-  const s = chooseScale(column, values.length)
+  const column = { name: 'lr', label: 'lr', of: 'parameter', values, scale: 'log' }
+  const s = chooseScale(column)
   assert.deepEqual([s.at(0), s.at(0.1), s.at(NaN)], [0, 1, NaN])
   assert.deepEqual(s.ticks(5)[0], { at: 0, text: '0' })
   assert.ok(Math.abs(s.at(1e-3) - s.at(1e-4) - (s.at(0.1) - s.at(0.01))) < 1e-12)
   assert.ok(Math.abs(s.value(s.at(1e-3)) - 1e-3) < 1e-12)
   const evenInLogarithm = Float64Array.from([1e-4, 1e-3, 1e-2, 1e-1, 1])
-  assert.equal(chooseScale({ ...column, values: evenInLogarithm, log: false }, 5).log, false)
+  assert.equal(chooseScale({ ...column, values: evenInLogarithm, scale: 'linear' }).log, false)
 })
 
 test('numbers and durations are formatted for display', () => {
@@ -183,165 +246,123 @@ test('names and strings are shortened to their distinguishing parts', () => {
   )
 })
 
-test('a trial that diverged does not lead, and its curve ends, smoothed or not', () => {
-  const m = new SweepModel('s', 'loss', false)
-  m.rows = 3
-  m.columns = [
-    { name: 'index', label: 'index', of: 'trial', values: Float64Array.of(0, 1, 2) },
-    { name: 'loss', label: 'loss', of: 'metric', values: Float64Array.of(NaN, 0.4, NaN) },
-    { name: 'best.loss', label: 'loss', of: 'best', values: Float64Array.of(0.1, 0.3, NaN) },
-    { name: 'opt', label: 'opt', of: 'parameter', values: Float64Array.of(0, 1, 1), texts: ['adam', 'null'] },
-  ]
-  m.byName = new Map(m.columns.map((c) => [c.name, c]))
-  m.setBrush('index', null)
-  assert.deepEqual(
-    [0, 1].map((r) => m.formatCell(m.best, r)),
-    ['0.1', '0.3'],
-  )
-  assert.deepEqual([...m.sortedRows()], [1, 2, 0])
-  // The last one has no value at all.
-  assert.deepEqual(
-    [0, 1, 2].map((r) => m.hasDiverged(r)),
-    [true, false, false],
-  )
-  assert.deepEqual(
-    [
-      [0, 1],
-      [1, 1],
-      [0, 0],
-    ].map(([low, high]) => m.rangeExpression('opt', { low, high })),
-    ['(opt == "adam" || opt == nil)', 'opt == nil', 'opt == "adam"'],
-  )
+test('the curve of a trial that diverged ends, smoothed or not', () => {
   const curve = { index: 0, all: 4, x: Float64Array.of(1, 2, 3, 4), y: Float64Array.of(3, 2, NaN, NaN) }
   assert.deepEqual([...exponentialMovingAverage(curve, 0.5).y].map(Number.isFinite), [true, true, false, false])
   assert.ok(hasDiverged(curve))
 })
 
-// modelOf makes a model of columns, each with its kind and its values.
-function modelOf(objective, maximize, columns) {
-  const m = new SweepModel('s', objective, maximize)
-  m.columns = columns.map(([name, of, values, texts]) => ({
-    name: of === 'best' ? `best.${name}` : of === 'last_step' ? `${name}.last_step` : name,
-    label: name,
-    of,
-    values: Float64Array.from(values),
-    texts,
-  }))
-  m.rows = columns[0][2].length
-  m.byName = new Map(m.columns.map((c) => [c.name, c]))
-  m.setBrush('index', null)
-  return m
+// dataOf makes the trials of a sweep from their results and some other columns. By default, all have finished.
+function dataOf(goal, results, columns = {}) {
+  const all = {
+    index: { of: 'trial', values: results.keys() },
+    'best.score': { of: 'best', label: 'score', goal, values: results },
+    kind: { of: 'kind', texts: Object.keys(TrialKind), values: results.map(() => TrialKind.finished) },
+    eligible: { of: 'eligible', values: results.map(() => 1) },
+    configuration: { of: 'configuration', values: results.keys() },
+  }
+  for (const [name, column] of Object.entries(columns)) all[name] = { of: 'parameter', ...all[name], ...column }
+  return {
+    sweep: 's',
+    rows: results.length,
+    objective: goal ? 'score' : '',
+    goal,
+    columns: Object.entries(all).map(([name, c]) => ({
+      name,
+      label: name,
+      expr: name,
+      ...c,
+      values: Float64Array.from(c.values),
+    })),
+  }
 }
 
-test('colours are by value: results that hardly differ look alike, and a few very bad ones do not squeeze the others', () => {
-  const six = modelOf('acc', true, [['acc', 'best', [0.9, 0.9001, 0.9002, 0.9003, 0.9004, 0.5]]])
-  assert.ok([0, 1, 2, 3].every((r) => six.shade[4] - six.shade[r] < 0.01) && six.shade[5] === 0)
-  const losses = Array.from({ length: 40 }, (_, i) => 1 + i / 100)
-  losses[7] = 5000
-  const m = modelOf('loss', false, [['loss', 'best', losses]])
-  const { from, to, beyond } = m.colorRampOf()
-  assert.deepEqual([from, to, beyond, m.shade[7], m.shade[0]], [1.38, 1, true, 0, 1])
-  assert.ok(Math.abs(m.shade[19] - 0.5) < 0.01)
-  m.colorBy('-rank')
-  assert.ok(m.shade[7] === 0 && m.shade[39] > 0)
+function modelOf(data, view = {}, filter = {}) {
+  const shown = applyFilter(new Trials(data), { where: '', brush: '', hide: '', stopped: '', ...filter }, null)
+  return new SweepModel(data, { shown, color: '', importanceOrder: [], ...view })
+}
+
+const standing = (trial, value, more) => ({ best_trial: trial, count: 1, place: 0, score: { value }, ...more })
+
+test('an ineligible trial does not lead', () => {
+  const m = modelOf(dataOf('minimize', [0.1, 0.3, NaN], { eligible: { values: [0, 1, 1] } }))
+  assert.deepEqual([...m.sortedRows()], [1, 2, 0])
+  assert.deepEqual([...m.highlightRanks], [-1, 0, -1])
 })
 
-test('trials that were stopped, diverged, failed or never began have different marks', () => {
-  const states = ['finished', 'failed', 'running', 'waiting']
-  const m = modelOf('loss', false, [
-    ['loss', 'best', [1, 2, 3, NaN, NaN, 4, NaN, NaN]],
-    ['loss', 'metric', [1, 2, NaN, NaN, NaN, 4, NaN, NaN]],
-    ['loss', 'last_step', [9, 3, 5, 1, 2, 4, NaN, NaN]],
-    ['state', 'trial', [0, 0, 0, 0, 1, 2, 3, 0], states],
-    ['class', 'trial', [0, 1, 0, 0, 2, NaN, NaN, 0], ['ok', 'stopped', 'exit']],
-  ])
-  const { finished, stopped, diverged, failed, running, none } = TrialKind
-  // The last one never reported a loss.
-  assert.deepEqual([...m.kinds], [finished, stopped, diverged, diverged, failed, running, none, finished])
-  m.setHideStopped(true)
-  assert.deepEqual([m.shownCount, m.fullFilterExpression('loss < 9')], [7, '(loss < 9) && not (class == "stopped")'])
+test('an update makes new trials, which share the columns that stay the same', () => {
+  const opt = { values: [0, 1], texts: ['lion', 'sgd'], literals: ['"lion"', '"sgd"'] }
+  const before = dataOf('minimize', [0.5, 0.4], { opt })
+  const update = (index, score, name) => [
+    index,
+    { kind: 0, eligible: 1, configuration: index, cells: { index, 'best.score': score, opt: name } },
+  ]
+  const after = new Trials(withUpdates(before, new Map([update(0, 0.1, '"lion"')])))
+  assert.deepEqual(
+    [[...after.sortAllRows()], [...new Trials(before).sortAllRows()]],
+    [
+      [0, 1],
+      [1, 0],
+    ],
+  )
+  assert.equal(after.byName.get('opt'), before.columns.at(-1))
+  // Only the coordinator numbers a new category.
+  const longer = new Trials(withUpdates(before, new Map([update(5, 'NaN', '"adam"'), update(6, 1, '"sgd"')])))
+  assert.deepEqual(
+    [[...longer.byName.get('opt').values], longer.rowOfTrial(6), longer.rowOfTrial(2)],
+    [[0, 1, NaN, 1], 3, -1],
+  )
+})
+
+test('colors are by value: results that hardly differ look alike, and a few very bad ones do not squeeze the others', () => {
+  const six = shadesOf(modelOf(dataOf('maximize', [0.9, 0.9001, 0.9002, 0.9003, 0.9004, 0.5])))
+  assert.ok([0, 1, 2, 3].every((r) => six[4] - six[r] < 0.01) && six[5] === 0)
+  const data = dataOf(
+    'minimize',
+    Array.from({ length: 40 }, (_, i) => (i === 7 ? 5000 : 1 + i / 100)),
+  )
+  const { from, to, beyond } = colorRampOf(modelOf(data))
+  const [byValue, byRank] = ['-', '-rank'].map((color) => shadesOf(modelOf(data, { color })))
+  assert.deepEqual([from, to, beyond, byValue[7], byValue[0]], [1.38, 1, true, 0, 1])
+  assert.ok(Math.abs(byValue[19] - 0.5) < 0.01)
+  assert.ok(byRank[7] === 0 && byRank[39] > 0)
+})
+
+test('the filter has one expression for stopped and hidden trials and brushes', () => {
+  const outcome = {
+    of: 'trial',
+    type: 'text',
+    values: [0, 1, 0, 0],
+    texts: ['ok', 'stopped'],
+    literals: ['"ok"', '"stopped"'],
+  }
+  const data = dataOf('minimize', [1, 2, 3, 4], { class: outcome, 'best.score': { type: 'number' } })
+  const { shown } = modelOf(data, {}, { stopped: 'hidden', hide: '0', brush: '{"best.score":{"high":3}}' }).view
+  assert.deepEqual(
+    [[...shown.rows], shown.expression],
+    [[2], 'not (class == "stopped") && best.score <= 3 && not (index in [0])'],
+  )
 })
 
 test('without an objective, no trial is better than another', () => {
-  const m = new SweepModel('s', '', false)
-  m.rows = 3
-  m.columns = [
-    { name: 'index', label: 'index', of: 'trial', values: Float64Array.of(0, 1, 2) },
-    { name: 'x', label: 'x', of: 'metric', values: Float64Array.of(3, 1, 2) },
-  ]
-  m.byName = new Map(m.columns.map((c) => [c.name, c]))
-  m.setBrush('index', null)
+  const m = modelOf(dataOf(undefined, [3, 1, 2], { 'best.score': { of: 'metric' } }))
   assert.deepEqual(
-    [m.isRankable, m.hasResults, [...m.sortedRows()], new Set(m.shade).size],
+    [m.isRankable, m.hasResults, [...m.sortedRows()], new Set(shadesOf(m)).size],
     [false, true, [0, 1, 2], 1],
   )
 })
 
-test('only results that differ from the last values of ended trials are headed "best"', () => {
-  const m = modelOf('acc', true, [
-    ['index', 'trial', [0]],
-    ['state', 'trial', [0], ['finished']],
-    ['acc', 'metric', [0.5]],
-    ['acc', 'best', [0.5]],
-  ])
-  const titleAfter = (state) => {
-    m.upsertRows([{ index: 1, state, params: {}, metrics: { acc: 0.6 }, best: { acc: 0.7 } }])
-    return columnTitle(m.result)
-  }
-  assert.deepEqual([titleAfter('running'), titleAfter('finished')], ['acc', 'best acc'])
-})
-
-test('labels name columns and scale what is shown, and filters keep the recorded names and values', () => {
-  setLabels({ acc: { text: 'Accuracy (%)', factor: 100 }, lr: { text: 'Learning rate', factor: 1 } })
-  const m = modelOf('acc', true, [
-    ['acc', 'best', [0.25, 0.5, 0.75]],
-    ['lr', 'parameter', [0.1, 0.2, 0.3]],
-  ])
-  m.best.factor = 100
-  assert.deepEqual(m.columns.map(columnTitle), ['Accuracy (%)', 'Learning rate'])
-  assert.deepEqual([m.formatCell(m.best, 1), m.formatCell(m.column('lr'), 1)], ['50', '0.2'])
-  const s = chooseScale(m.best, 3)
+test('a factor scales what is shown, and filters keep the recorded values', () => {
+  const m = modelOf(dataOf('maximize', [0.25, 0.5, 0.75], { 'best.score': { factor: 100 } }))
+  assert.equal(m.formatCell(m.best, 1), '50')
+  const s = chooseScale(m.best)
   assert.deepEqual([s.at(0.25), s.at(0.75), s.value(0.5)], [0, 1, 0.5])
   assert.ok(s.ticks(5).some((t) => t.text === '50' && t.at === 0.5))
-  assert.equal(m.rangeExpression('best.acc', { low: 0.5, high: 0.75 }), 'best.acc >= 0.5 && best.acc <= 0.75')
-  setLabels()
-})
-
-test('the seeds of a configuration weigh as much in a heat map as the single trial of another', () => {
-  const m = modelOf('acc', true, [
-    ['acc', 'best', [1, 2, 3, NaN, 5]],
-    ['lr', 'parameter', [0.1, 0.1, 0.1, 0.1, 0.2]],
-    ['seed', 'parameter', [0, 1, 2, 3, 0]],
-  ])
-  const seeds = seedCountLookup(m, (r) => m.best.values[r] === m.best.values[r])
-  assert.deepEqual([0, 1, 2, 4].map(seeds), [3, 3, 3, 1])
-})
-
-test('no trial is the best if the parameters had no effect', () => {
-  const hasIdenticalResults = (losses, rates, states = losses.map(() => 0)) => {
-    const m = new SweepModel('s', 'loss', false)
-    m.rows = losses.length
-    m.columns = [
-      { name: 'lr', label: 'lr', of: 'parameter', values: Float64Array.from(rates) },
-      { name: 'state', label: 'state', of: 'trial', values: Float64Array.from(states), texts: ['finished', 'failed'] },
-      { name: 'best.loss', label: 'loss', of: 'best', values: Float64Array.from(losses) },
-    ]
-    m.byName = new Map(m.columns.map((c) => [c.name, c]))
-    return m.hasIdenticalResults
-  }
-  assert.ok(hasIdenticalResults([0.5, 0.5, 0.5], [1, 2, 3]))
-  assert.ok(hasIdenticalResults([0.5, 0.5, 0.1], [1, 2, 3], [0, 0, 1]))
-  assert.ok(!hasIdenticalResults([0.5, 0.5, 0.4], [1, 2, 3]))
-  assert.ok(!hasIdenticalResults([0.5, 0.5], [1, 1]), 'repeats of one configuration')
-  assert.ok(!hasIdenticalResults([0.5], [1]))
-  assert.ok(!hasIdenticalResults([NaN, NaN], [1, 2]), 'no results')
+  assert.equal(brushExpression(m.best, brushOf(m.best, valueRangeBetween(s, 0.5, 1))), 'best.score >= 0.5')
 })
 
 test('a filter may compare a column with one of its values without quotes', () => {
-  const columns = new Map([
-    ['opt', { texts: ['adamw', 'lr', 'true'] }],
-    ['lr', {}],
-  ])
+  const columns = [{ expr: 'opt', literals: ['"adamw"', '"lr"', '"true"'] }, { expr: 'lr' }]
   assert.equal(
     fixEqualsAndQuoteValues('opt = adamw && opt != lr && opt == true && opt == sgd && note == "opt == adamw"', columns),
     'opt == "adamw" && opt != lr && opt == true && opt == sgd && note == "opt == adamw"',
@@ -349,37 +370,34 @@ test('a filter may compare a column with one of its values without quotes', () =
 })
 
 test('the summary decides which configurations have a color, and the best other trials fill the remaining places', () => {
-  const m = modelOf('acc', true, [
-    ['index', 'trial', [0, 1, 2, 3, 4, 5, 6, 7]],
-    ['lr', 'parameter', [1, 1, 2, 2, 3, 4, 5, 6]],
-    ['seed', 'parameter', [0, 1, 0, 1, 0, 0, 0, 0]],
-    ['acc', 'best', [0.9, 0.1, 0.8, 0.8, 0.2, 0.5, 0.4, 0.3]],
-  ])
-  assert.deepEqual([...m.highlightRanks], [0, 0, 1, 1, -1, 2, 3, 4])
-  m.applyConclusion({ settings: [{ mean: 0.8, trials: [2, 3], best_trial: 2 }], baseline: { trials: [4], mean: 0.2 } })
+  const data = dataOf('maximize', [0.9, 0.1, 0.8, 0.8, 0.2, 0.5, 0.4, 0.3], {
+    configuration: { values: [1, 1, 2, 2, 3, 4, 5, 6] },
+  })
+  assert.deepEqual([...modelOf(data).highlightRanks], [0, 0, 1, 1, -1, 2, 3, 4])
+  const m = modelOf(data, { standings: { leaders: [standing(2, 0.8)], baseline_trials: [4], baseline_mean: 0.2 } })
   assert.deepEqual([...m.highlightRanks], [1, 1, 0, 0, -1, 2, 3, 4])
   assert.deepEqual([m.isBaseline(4), m.isBaseline(0), m.baselineResult], [true, false, 0.2])
 })
 
 test('the best result so far follows the order in which trials ended, and failed trials cost compute', () => {
-  const m = modelOf('loss', false, [
-    ['state', 'trial', [0, 0, 1, 0, 2], ['finished', 'failed', 'running']],
-    ['started', 'start', [1e9, 1e9, 3e9, 12e9, 12e9]],
-    ['duration_s', 'trial', [10, 2, 3, 4, 1]],
-    ['loss', 'best', [0.3, 0.5, 0.1, 0.4, 0.2]],
-  ])
-  const { spent, records, total, since } = bestSoFarHistory(m)
+  const { finished, failed, running } = TrialKind
+  const data = dataOf('minimize', [0.3, 0.5, 0.1, 0.4, 0.2], {
+    kind: { values: [finished, finished, failed, finished, running] },
+    eligible: { values: [1, 1, 0, 1, 1] },
+    started: { of: 'start', values: [1e9, 1e9, 3e9, 12e9, 12e9] },
+    duration_s: { of: 'trial', values: [10, 2, 3, 4, 1] },
+  })
+  const { spent, records, total, since } = bestSoFarHistory(modelOf(data))
   assert.deepEqual([[...spent], records, total, since], [[15, 2, 5, 19, NaN], [1, 0], 19, 1])
 })
 
 test('axes and colors resolve the good trials, and say where they are cut', () => {
-  const m = modelOf('acc', true, [['acc', 'best', [0.99, 0.98, 0.975, 0.97, 0.965, 0.96, 0.95, 0.8, 0.5, 0.1]]])
-  m.best.worst = 'low'
-  const { scale, at } = jitteredAxisPositionsOf(m, m.best)
+  const m = modelOf(dataOf('maximize', [0.99, 0.98, 0.975, 0.97, 0.965, 0.96, 0.95, 0.8, 0.5, 0.1]))
+  const { scale, at } = jitteredAxisPositionsOf(m.best)
   assert.deepEqual([scale.ticks(5)[0], at[7], at[9]], [{ at: 0, text: '≤0.9' }, 0, 0])
-  assert.ok(at[0] - at[4] > 0.2 && m.shade[0] - m.shade[4] > 0.2 && m.colorRampOf().beyond)
-  const even = modelOf('acc', true, [['acc', 'best', [0.9, 0.8, 0.7, 0.6, 0.5, 0.4, 0.3, 0.2, 0.1]]])
-  assert.equal(chooseScale({ ...even.best, worst: 'low' }, 9).cut, undefined)
+  assert.ok(at[0] - at[4] > 0.2 && shadesOf(m)[0] - shadesOf(m)[4] > 0.2 && colorRampOf(m).beyond)
+  const even = modelOf(dataOf('maximize', [0.9, 0.8, 0.7, 0.6, 0.5, 0.4, 0.3, 0.2, 0.1]))
+  assert.equal(chooseScale(even.best).cut, undefined)
   assert.deepEqual(
     zoomToGoodRanges(
       [0, 100],
@@ -394,14 +412,25 @@ test('axes and colors resolve the good trials, and say where they are cut', () =
 })
 
 test('without a summary, the leaderboard has the mean of each configuration', () => {
-  const m = modelOf('acc', true, [
-    ['acc', 'best', [9, 1, 6, 7]],
-    ['x', 'parameter', [1, 1, 2, 2]],
-    ['seed', 'parameter', [0, 1, 0, 1]],
+  const data = dataOf('maximize', [9, 1, 6, 7, NaN], {
+    configuration: { values: [1, 1, 2, 2, 2] },
+    seed: { role: 'average', values: [0, 1, 0, 1, 2] },
+  })
+  assert.deepEqual(leaderboardEntries(modelOf(data), 10), [
+    { row: 3, count: 2, mean: 6.5, group: '' },
+    { row: 0, count: 2, mean: 5, group: '' },
   ])
-  Object.defineProperty(m, 'kinds', { value: new Uint8Array(4).fill(TrialKind.finished) })
-  assert.deepEqual(leaderboardEntries(m, 10), [
-    { row: 3, count: 2, mean: 6.5 },
-    { row: 0, count: 2, mean: 5 },
-  ])
+})
+
+test('the leaderboard groups parts and running trials, and has the winner of every part', () => {
+  const data = dataOf('maximize', [0.4, 0.3, 0.2, 0.7, 0.6, 0.9], {
+    kind: { values: [0, 0, 0, 0, 0, TrialKind.running] },
+  })
+  const leaders = [0.4, 0.3, 0.2, 0.7, 0.6].map((v, t) =>
+    standing(t, v, { part: t < 3 ? 'opt=a' : 'opt=b', place: t % 3 }),
+  )
+  assert.deepEqual(
+    leaderboardEntries(modelOf(data, { standings: { leaders } }), 4).map((e) => `${e.group} ${e.mean}`),
+    ['opt=a 0.4', 'opt=a 0.3', 'opt=b 0.7', 'running 0.9'],
+  )
 })

@@ -5,11 +5,11 @@
 // streams. The others take turns: each opens its stream for a moment, again and again. A few hidden tabs have a quiet
 // stream, to get the final state of a run.
 
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import { isOffline, reloadFinalStateAndWait, setOffline } from './offline'
 import { type ServerStatus, fetchServerStatus } from './requests'
 import { type Sweep, type Warning } from './sweeps'
-import { type TrialRow } from './trials'
+import { type JsonNumber, type TrialRow } from './trials'
 import { withUrlPrefix } from './urlprefix'
 
 // records: no coordinator is running, so the data does not change. ended: swath has exited, and the page has its final
@@ -100,6 +100,7 @@ export function subscribeToEvents(
   let closeQuietStream: (() => void) | null = null // closes the stream of the hidden tab
   let ending = false
   let greeted = false
+  let wasRefused = false // whether the latest stream ended without a greeting
   let unsubscribed = false
   let awaitingLock = false
   const setState = (next: ConnectionState) => {
@@ -152,6 +153,7 @@ export function subscribeToEvents(
       markDisconnected()
       pollServer()
     }
+    wasRefused = true
     schedule(onTimeout, helloTimeout)
     const addHandler = (event: string, handle: (data: unknown) => void) =>
       s.addEventListener(event, (e) => {
@@ -164,6 +166,7 @@ export function subscribeToEvents(
       backoff = initialBackoff
       // Between its turns, the page notices by the counts of trials.
       const missed = heldLock?.temporary ? state !== 'live' : greeted
+      wasRefused = false
       setState(running ? 'live' : 'records')
       if (missed) handlers.again?.(data)
       greeted = true
@@ -192,6 +195,10 @@ export function subscribeToEvents(
     void fetchServerStatus(AbortSignal.timeout(helloTimeout)).then(
       ({ running, revision }) => {
         if (unsubscribed || source || document.hidden) return
+        if (wasRefused && state !== 'ended' && state !== 'gone') {
+          greeted = true
+          handlers.again?.({}) // its sweep may have been removed
+        }
         if (state === 'ended' || state === 'gone' || (state === 'records' && running)) {
           setState('connecting')
           return open()
@@ -270,6 +277,8 @@ export function subscribeToEvents(
 }
 
 export function useEventStream(path: string, handlers: EventHandlers): Connection {
+  const latest = useRef(handlers)
+  latest.current = handlers
   const [connection, set] = useState<Connection>({
     state: isOffline() ? 'ended' : 'connecting',
     lastContact: Date.now(),
@@ -277,7 +286,7 @@ export function useEventStream(path: string, handlers: EventHandlers): Connectio
   })
   useEffect(
     () =>
-      subscribeToEvents(path, handlers, (l) =>
+      subscribeToEvents(path, latest.current, (l) =>
         set((old) => (old.state === l.state && old.editable === l.editable && l.state !== 'gone' ? old : l)),
       ),
     [path],
@@ -285,11 +294,30 @@ export function useEventStream(path: string, handlers: EventHandlers): Connectio
   return connection
 }
 
-export interface ProgressUpdate {
+// Revision identifies the state of sweeps, apart from what their running trials report.
+export interface Revision {
+  settings: number
+  annotations: number
+  progress: number
+}
+
+export interface RevisionUpdate {
+  revision: Revision
+  reported_at?: number // while trials run: columns that were read earlier may lack some of their values
+}
+
+export interface TrialUpdate {
+  kind: number
+  eligible: number
+  configuration: number
+  cells: Record<string, JsonNumber> // by the name of the column; a category has its literal
+}
+
+export interface ProgressUpdate extends RevisionUpdate {
   sweep: Sweep
   running: TrialRow[]
   ended: TrialRow[] | null // null if there were too many to send
-  more: Record<number, Partial<TrialRow>> | null // what the rows leave out, by the trial's index
+  more: Record<number, TrialUpdate> | null // by the trial's index
   warnings: Warning[]
   workers: number
   slots: number

@@ -1,28 +1,47 @@
 // Hooks that load a response of the HTTP API for a component.
 
-import { useLayoutEffect, useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { RefusedError, getJsonWithRetries } from './requests'
+import { useThrottledRequest } from './throttle'
 
-type NotLoaded = undefined
-
-// useResponse loads a path, and again when reloadKey changes. It keeps the last response for the path until the next
-// one arrives; until then, it is not current.
-export function useResponse<T>(path: string, reloadKey: unknown): { value: T | NotLoaded; isCurrent: boolean } {
-  const [loaded, setLoaded] = useState<{ path: string; reloadKey: unknown; value: T | NotLoaded }>()
-  useLayoutEffect(() => {
-    let unmounted = false
-    const keep = (value: T | NotLoaded) => {
-      if (!unmounted) setLoaded({ path, reloadKey, value })
-    }
-    // Other errors are ignored, because the page reports a lost connection.
-    if (path) getJsonWithRetries<T>(path).then(keep, (e) => e instanceof RefusedError && keep(undefined))
-    return () => {
-      unmounted = true
-    }
-  }, [path, reloadKey])
-  if (loaded?.path !== path) return { value: undefined, isCurrent: !path }
-  return { value: loaded.value, isCurrent: loaded.reloadKey === reloadKey }
+interface LoadedResponse<T, Key> {
+  path: string
+  reloadKey: Key
+  value: T | undefined // missing if the request was refused
 }
 
-export const useFetchedJson = <T>(path: string, reloadKey: unknown): T | NotLoaded =>
-  useResponse<T>(path, reloadKey).value
+// useResponse loads a path, and again when reloadKey changes. It returns the latest response, which may be that for an
+// earlier path or key. An empty path loads nothing. With minPause, it gives way to a busy coordinator.
+export function useResponse<T, Key = unknown>(
+  path: string,
+  reloadKey: Key,
+  minPause = 0,
+): LoadedResponse<T, Key> | undefined {
+  const [loaded, setLoaded] = useState<LoadedResponse<T, Key>>()
+  const load = async (isObsolete: () => boolean) => {
+    if (!path) return
+    // After other errors the previous response stays, and the page reports the lost connection.
+    const value = await getJsonWithRetries<T>(path).catch((e: Error) => {
+      if (e instanceof RefusedError) return undefined
+      throw e
+    })
+    if (!isObsolete()) setLoaded({ path, reloadKey, value })
+  }
+  useThrottledRequest(load, [reloadKey], minPause, minPause ? 'all' : 'user', path)
+  return path ? loaded : undefined
+}
+
+export function useFetchedJson<T>(path: string, reloadKey: unknown): T | undefined {
+  const response = useResponse<T>(path, reloadKey)
+  return response?.path === path ? response.value : undefined
+}
+
+// useSettledText follows a text once it has stopped changing, so that typing sends few requests.
+export function useSettledText(text: string, delay = 200): string {
+  const [settled, setSettled] = useState(text)
+  useEffect(() => {
+    const timer = setTimeout(() => setSettled(text), delay)
+    return () => clearTimeout(timer)
+  }, [text, delay])
+  return settled
+}

@@ -4,10 +4,8 @@ import { type MetricKind } from './trials'
 
 // Configuration is a combination of parameters, with any seeds.
 export interface Configuration {
-  name: string
   label: string // "lr=0.1, width=64"
   params: Record<string, unknown>
-  trials: number[] // the indices of all its trials
   best_trial?: number // the one with the best result, if any has one
   count: number // how many of them count in the mean
   stopped?: number
@@ -15,12 +13,7 @@ export interface Configuration {
   failed?: number
   over?: number // that break a metric constraint
   mean: number | null
-  ci: number | null // half the width of its 95 % confidence interval
-  rival: boolean // whether it is a contender: it may be as good as the best one
-  undecided?: boolean // a contender that is far behind, and too noisy for that to be significant
-  unchecked?: boolean // it stays behind the leaders that were checked with more seeds
   goals?: Record<string, number>
-  score?: Score | undefined // of a winner; the model copies it from the conclusion
 }
 
 // Score is the result that every page states for a winner.
@@ -29,6 +22,26 @@ export interface Score {
   ci: number | null // half the width of its 95 % confidence interval
   count: number // 0 while no trial has finished
   basis: 'trial' | 'fresh seed' // what it is the mean of
+}
+
+// Standing is the position of a configuration in the ranking of its part. Its numbers are as recorded.
+export interface Standing {
+  part?: string
+  place: number
+  front?: boolean // whether it is on the Pareto front
+  best_trial: number
+  count: number
+  score: Score
+  ranking_ci: number | null
+  goals?: Record<string, number>
+  rival?: boolean // whether it is a contender: it may be as good as the best one
+  remark?: string // why its score may not fit its place
+}
+
+export interface Standings {
+  leaders: Standing[] // those of each part in turn
+  baseline_trials: number[]
+  baseline_mean: number | null
 }
 
 // Winner is the best configuration of a sweep, or of one value of its separate parameters.
@@ -77,17 +90,14 @@ export interface SummaryLine {
 }
 
 export interface Conclusion {
+  standings?: Standings // not in a part
   others?: OtherMetric[] // the most relevant first
   answer: string // in sentences; empty before there is a result
-  notes?: string[] // the caveats at its end
   lines?: SummaryLine[] // what belongs beside the winner
   own_notes?: string[] // with parts: the notes that do not come from a part
   adaptive?: boolean // a search chose the configurations from earlier results
-  identical_seeds?: boolean
   // Once the sweep has added seeds to settle its best configuration.
   settle?: { settled: boolean; unfinished: boolean; text: string }
-  // gain is the lead of the best configuration.
-  baseline?: { trials: number[]; mean: number | null; gain: number | null; gain_ci: number | null }
   // Suggested if a winner has one seed. baseline says that it adds seeds to the baseline, too.
   check?: { best: number; seeds: number; trials: number; indices: number[]; baseline?: boolean }
   max_settle_trials?: number
@@ -103,9 +113,6 @@ export interface Conclusion {
   tradeoffs?: Configuration[] // of several goals
   effects: Effect[] // the largest first
   unclear?: string[]
-  trials: number
-  stopped: number
-  short?: boolean // all trials were stopped early
   names: string[] // the parameters in which configurations differ
 }
 

@@ -26,9 +26,10 @@ const waiting = new Set<Throttle>()
 addEventListener('hurry', () => [...waiting].forEach((p) => p.schedule()))
 
 export class Throttle {
-  private busy = false
+  isBusy = false
+  isStopped = false
   private repeatWhenDone = false
-  private stopped = false
+  private isUrgent = false
   private timer = 0
   private next = 0 // when the pause ends
   private lastDuration = 0 // milliseconds that the latest response took
@@ -40,29 +41,34 @@ export class Throttle {
     private purpose: RequestPurpose = 'all', // the first request never backs off, because the user waits for the page
   ) {}
 
-  // schedule schedules the request, for now or after the pause. To wait for a response, use run.
+  // schedule schedules the request, for now or after the pause.
   schedule(): void {
-    if (this.busy) this.repeatWhenDone = true
-    if (this.busy || this.stopped) return
+    if (this.isBusy) this.repeatWhenDone = true
+    if (this.isBusy || this.isStopped) return
     clearTimeout(this.timer) // the back-off may have become shorter
     this.scheduledAt ||= Date.now()
     waiting.add(this)
     const backsOff = this.next > 0 && (this.purpose === 'all' || (this.purpose === 'points' && manyTrialsEnding))
     const due = backsOff ? Math.max(this.next, Math.min(backoffUntil, this.scheduledAt + maxBackoff)) : this.next
     const wait = due - Date.now()
-    if (isLoadingFinalState || (wait <= 0 && this.purpose === 'user')) void this.run()
+    if (isLoadingFinalState || this.isUrgent || (wait <= 0 && this.purpose === 'user')) void this.run()
     else this.timer = window.setTimeout(() => void this.run(), Math.max(0, wait))
   }
 
-  async run(): Promise<void> {
-    clearTimeout(this.timer)
-    this.busy = true
-    this.repeatWhenDone = false
+  // hurry skips the pause.
+  hurry(): void {
+    this.isUrgent = true
+    this.schedule()
+  }
+
+  private async run(): Promise<void> {
+    this.isBusy = true
+    this.repeatWhenDone = this.isUrgent = false
     this.scheduledAt = 0
     waiting.delete(this)
     const begun = Date.now()
     await this.request().catch(() => undefined) // the request itself shows its errors
-    this.busy = false
+    this.isBusy = false
     const took = Date.now() - begun
     // The shorter of the last two responses counts: a single slow response, such as the first, is no reason to wait.
     this.next = Date.now() + Math.max(this.minPause, 4 * Math.min(took, this.lastDuration))
@@ -71,25 +77,29 @@ export class Throttle {
   }
 
   stop(): void {
-    this.stopped = true
+    this.isStopped = true
     waiting.delete(this)
     clearTimeout(this.timer)
   }
 }
 
-// useThrottledRequest repeats a request when one of the inputs has changed.
+// useThrottledRequest repeats a request when one of the triggers has changed. Another question starts at once, and makes
+// the request for the previous one obsolete.
 export function useThrottledRequest(
-  request: () => Promise<unknown>,
-  dependencies: unknown[],
+  request: (isObsolete: () => boolean) => Promise<unknown>,
+  triggers: unknown[],
   minPauseMs?: number,
   purpose?: RequestPurpose,
+  question = '',
 ): void {
   const latest = useRef(request)
   latest.current = request
   const throttle = useRef<Throttle | null>(null)
   useLayoutEffect(() => {
-    const p = (throttle.current = new Throttle(() => latest.current(), minPauseMs, purpose))
-    return () => p.stop()
-  }, [])
-  useLayoutEffect(() => throttle.current?.schedule(), dependencies)
+    const t: Throttle = new Throttle(() => latest.current(() => t.isStopped), minPauseMs, purpose)
+    throttle.current = t
+    return () => t.stop()
+  }, [question, minPauseMs, purpose])
+  // oxlint-disable-next-line exhaustive-deps -- the request is always the latest one, so it cannot be stale
+  useLayoutEffect(() => throttle.current?.schedule(), [question, ...triggers])
 }

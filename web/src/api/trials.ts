@@ -23,9 +23,6 @@ export interface TrialRow {
   duration_s: number
   tags?: string[]
   note?: string
-  class?: string // this and the next two are only in updates of the page of a sweep
-  start?: number
-  last_step?: number
 }
 
 // A waiting trial is on a worker, and has not started.

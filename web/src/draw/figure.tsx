@@ -2,8 +2,8 @@
 // the drawing as SVG or PNG.
 
 import { type ComponentChildren } from 'preact'
-import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
-import { type ModelChange, type SweepModel } from '../trials/model'
+import { useCallback, useEffect, useLayoutEffect, useRef } from 'preact/hooks'
+import { type SweepModel } from '../trials/model'
 import { colors, withLightColors } from './colors'
 import { type Pen, SvgPen } from './pen'
 import { cssFont } from './text'
@@ -22,14 +22,14 @@ export interface FigureProps {
   height: number
   draw(pen: Pen, width: number, height: number): void
   // Draws a second layer, whenever the pointer moves.
-  drawOverlay?(pen: Pen, width: number, height: number, drag: Drag | null): void
+  drawOverlay?(pen: Pen, width: number): void
+  dragBox?(drag: Drag): Drag // what a drag covers, if not the box between its ends
   onMove?(x: number, y: number): void
   onLeave?(): void
   onClick?(x: number, y: number): void
   onDragEnd?(drag: Drag): void // after the pointer was dragged
   onDoubleClick?(): void // after a double click
-  model?: SweepModel
-  changes?: ModelChange[] // of the model after which the figure is drawn again
+  model?: SweepModel | undefined // then a click selects the trial under the pointer
   controls?: ComponentChildren
   note?: ComponentChildren
   wide?: boolean
@@ -54,24 +54,21 @@ export function Figure(p: FigureProps) {
   const measuredWidth = useRef(0)
   const inView = useRef(true)
 
-  const paint = () => {
+  const paint = useCallback(() => {
     const now = { ...due.current }
     cancelAnimationFrame(now.frame)
     clearTimeout(now.timer)
     due.current = { base: false, top: false, frame: 0, timer: 0 }
     const width = (measuredWidth.current ||= box.current?.clientWidth ?? 0)
-    const { height, draw, drawOverlay } = props.current
+    const { height, draw, drawOverlay, dragBox = (d: Drag) => d } = props.current
     if (width === 0 || !(now.base || now.top)) return
     const begun = performance.now()
+    const drawTop = (pen: Pen) => (drag.current ? drawDragBox(pen, dragBox(drag.current)) : drawOverlay?.(pen, width))
     for (const [canvas, wanted, fn] of [
       [base.current, now.base, draw],
-      [
-        top.current,
-        now.top || now.base,
-        drawOverlay && ((pen: Pen, w: number, h: number) => drawOverlay(pen, w, h, drag.current)),
-      ],
+      [top.current, drawOverlay, drawTop],
     ] as const) {
-      if (!canvas || !wanted || !fn) continue
+      if (!canvas || !wanted) continue
       const ratio = devicePixelRatio || 1
       if (canvas.width !== Math.round(width * ratio) || canvas.height !== Math.round(height * ratio)) {
         canvas.width = Math.round(width * ratio)
@@ -90,19 +87,29 @@ export function Figure(p: FigureProps) {
       end: performance.now(),
       detail: { inView: inView.current },
     })
-  }
-  const paintWithinBudget = (now: number) => {
-    if (now !== animationFrame.at) Object.assign(animationFrame, { at: now, spent: 0 })
-    if (animationFrame.spent > frameBudget) due.current.frame = requestAnimationFrame(paintWithinBudget)
-    else paint()
-  }
-  const schedulePaint = (layer: 'base' | 'top') => {
-    due.current[layer] = true
-    if (inView.current) due.current.frame ||= requestAnimationFrame(paintWithinBudget)
-    else due.current.timer ||= window.setTimeout(paint, offscreenDelay)
-  }
+  }, [])
+  const schedulePaint = useCallback(
+    (layer: 'base' | 'top') => {
+      const paintWithinBudget = (now: number) => {
+        if (now !== animationFrame.at) Object.assign(animationFrame, { at: now, spent: 0 })
+        if (animationFrame.spent > frameBudget) due.current.frame = requestAnimationFrame(paintWithinBudget)
+        else paint()
+      }
+      due.current[layer] = true
+      if (inView.current) due.current.frame ||= requestAnimationFrame(paintWithinBudget)
+      else due.current.timer ||= window.setTimeout(paint, offscreenDelay)
+    },
+    [paint],
+  )
 
-  useLayoutEffect(() => schedulePaint('base'), [p.draw, p.height])
+  useLayoutEffect(() => schedulePaint('base'), [p.draw, p.height, schedulePaint])
+  // The user waits for a new filter, so the visible figures are drawn now, not in the next frame.
+  const filter = p.model?.view.shown.filter
+  useLayoutEffect(() => {
+    if (inView.current && measuredWidth.current > 0) queueMicrotask(paint)
+  }, [filter, paint])
+  const selection = p.model?.selection
+  useEffect(() => selection?.subscribe(() => schedulePaint('top')), [selection, schedulePaint])
   useEffect(() => {
     const repaint = () => schedulePaint('base')
     const size = new ResizeObserver(([e]) => {
@@ -124,25 +131,14 @@ export function Figure(p: FigureProps) {
       cancelAnimationFrame(due.current.frame)
       clearTimeout(due.current.timer)
     }
-  }, [])
-  useEffect(
-    () =>
-      p.model?.subscribe((change) => {
-        if (change === 'hover' || change === 'select') schedulePaint('top')
-        if (!(props.current.changes ?? ['data', 'filter']).includes(change)) return
-        // The user waits for the filter, so all visible views are drawn now, not in the next frame.
-        if (change === 'filter' && inView.current && !due.current.base) queueMicrotask(paint)
-        schedulePaint('base')
-      }),
-    [p.model],
-  )
+  }, [paint, schedulePaint])
 
   const pointerPosition = (e: PointerEvent | MouseEvent): [number, number] => {
     const r = box.current!.getBoundingClientRect()
     return [e.clientX - r.left, e.clientY - r.top]
   }
   const onPointerDown = (e: PointerEvent) => {
-    if (e.button !== 0 || !props.current.onDragEnd) return
+    if (e.button !== 0 || !p.onDragEnd) return
     const [x, y] = pointerPosition(e)
     drag.current = { x0: x, y0: y, x1: x, y1: y }
     if (e.pointerType === 'mouse') box.current!.setPointerCapture(e.pointerId)
@@ -153,7 +149,7 @@ export function Figure(p: FigureProps) {
       drag.current.x1 = x
       drag.current.y1 = y
     } else {
-      props.current.onMove?.(x, y)
+      p.onMove?.(x, y)
     }
     schedulePaint('top')
   }
@@ -161,46 +157,19 @@ export function Figure(p: FigureProps) {
     const d = drag.current
     drag.current = null
     schedulePaint('top')
-    if (d && Math.abs(d.x1 - d.x0) + Math.abs(d.y1 - d.y0) > 5) props.current.onDragEnd?.(d)
-    else props.current.onClick?.(...pointerPosition(e))
+    if (d && Math.abs(d.x1 - d.x0) + Math.abs(d.y1 - d.y0) > 5) p.onDragEnd?.(d)
+    else if (p.onClick) p.onClick(...pointerPosition(e))
+    else if (selection && selection.hover >= 0) selection.toggle(p.model!.trialNumber(selection.hover))
   }
   const onPointerLeave = () => {
     if (drag.current) return
-    props.current.onLeave?.()
+    p.onLeave?.()
+    selection?.setHover(-1)
     schedulePaint('top')
   }
 
   const save = (kind: 'svg' | 'png') => {
-    const width = box.current!.clientWidth
-    const { height, draw, name } = props.current
-    const download = (url: string) => {
-      const a = document.createElement('a')
-      a.href = url
-      a.download = `${name}.${kind}`
-      a.click()
-      setTimeout(() => URL.revokeObjectURL(url), 10_000)
-    }
-    withLightColors(() => {
-      if (kind === 'svg') {
-        const pen = new SvgPen(width, height)
-        pen.fillStyle = colors.paper
-        pen.fillRect(0, 0, width, height)
-        pen.font = cssFont()
-        draw(pen, width, height)
-        download(URL.createObjectURL(new Blob([pen.toString()], { type: 'image/svg+xml' })))
-        return
-      }
-      const canvas = document.createElement('canvas')
-      canvas.width = width * 3
-      canvas.height = height * 3
-      const pen = canvas.getContext('2d')!
-      pen.scale(3, 3)
-      pen.fillStyle = colors.paper
-      pen.fillRect(0, 0, width, height)
-      pen.font = cssFont()
-      draw(pen, width, height)
-      canvas.toBlob((b) => b && download(URL.createObjectURL(b)), 'image/png')
-    })
+    saveFigure(p, box.current!.clientWidth, kind)
     schedulePaint('base')
   }
 
@@ -231,7 +200,7 @@ export function Figure(p: FigureProps) {
         onPointerCancel={() => {
           drag.current = null
         }}
-        onDblClick={() => props.current.onDoubleClick?.()}
+        onDblClick={() => p.onDoubleClick?.()}
       >
         <canvas ref={base} />
         <canvas ref={top} />
@@ -239,4 +208,36 @@ export function Figure(p: FigureProps) {
       {p.note ? <p class="note">{p.note}</p> : null}
     </section>
   )
+}
+
+function drawDragBox(pen: Pen, { x0, y0, x1, y1 }: Drag): void {
+  pen.fillStyle = colors.accent
+  pen.globalAlpha = 0.2
+  pen.fillRect(x0, y0, x1 - x0, y1 - y0)
+  pen.globalAlpha = 1
+}
+
+function saveFigure({ height, draw, name }: FigureProps, width: number, kind: 'svg' | 'png'): void {
+  const download = (file: Blob | null) => {
+    const url = URL.createObjectURL(file!)
+    Object.assign(document.createElement('a'), { href: url, download: `${name}.${kind}` }).click()
+    setTimeout(() => URL.revokeObjectURL(url), 10_000)
+  }
+  const drawOnPaper = (pen: Pen) =>
+    withLightColors(() => {
+      pen.fillStyle = colors.paper
+      pen.fillRect(0, 0, width, height)
+      pen.font = cssFont()
+      draw(pen, width, height)
+    })
+  if (kind === 'svg') {
+    const pen = new SvgPen(width, height)
+    drawOnPaper(pen)
+    return download(new Blob([pen.toString()], { type: 'image/svg+xml' }))
+  }
+  const canvas = Object.assign(document.createElement('canvas'), { width: width * 3, height: height * 3 })
+  const pen = canvas.getContext('2d')!
+  pen.scale(3, 3)
+  drawOnPaper(pen)
+  canvas.toBlob(download, 'image/png')
 }

@@ -1,12 +1,13 @@
 // The colors of the trials. A scale shows how good they are, or a number. Categories have hues, of which none seems
 // better than another.
 
-import { highlightCount } from '../trials/highlight'
-import { type SweepModel, TrialKind, byBest } from '../trials/model'
+import { type SweepModel, byBest, highlightCount } from '../trials/model'
+import { TrialKind } from '../trials/trials'
 import { type PlotArea } from './axes'
 import { categoryColor, colors, cssColor, rampCssColors } from './colors'
 import { type Layer } from './density'
 import { type Pen } from './pen'
+import { shadesOf } from './shade'
 
 // colorCategoryCountOrZero is how many categories color the trials; 0 if a scale does, or if there are too many to tell
 // apart.
@@ -17,7 +18,7 @@ export function colorCategoryCountOrZero(model: SweepModel): number {
 
 // rowCategoryLookup returns the function that returns the category of a row; categoryCount for a trial without a value.
 function rowCategoryLookup(model: SweepModel, categoryCount: number): (row: number) => number {
-  const shade = model.shade
+  const shade = shadesOf(model)
   return (row) => (shade[row]! < 0 ? categoryCount : Math.round(shade[row]! * Math.max(1, categoryCount - 1)))
 }
 
@@ -37,7 +38,7 @@ export function rowColorLookup(model: SweepModel): (row: number) => string {
     )
     return (row) => palette[category(row)]!
   }
-  const [ramp, shade] = [rampCssColors(), model.shade]
+  const [ramp, shade] = [rampCssColors(), shadesOf(model)]
   return (row) => ramp[Math.round(Math.max(0, shade[row]!) * (ramp.length - 1))]!
 }
 
@@ -53,7 +54,7 @@ export const mustFitInAxes = (model: SweepModel, row: number): boolean =>
 
 // sortBackToFront sorts rows in the order in which they are drawn.
 export function sortBackToFront(model: SweepModel, rows: Iterable<number>): number[] {
-  const { shade } = model
+  const shade = shadesOf(model)
   const depth = (row: number) =>
     model.isBaseline(row)
       ? 2 + highlightCount
@@ -83,8 +84,17 @@ export function drawBaseline(pen: Pen, area: PlotArea, heightFraction: number): 
   pen.fillText('baseline', area.x + area.w, top + (below ? 4 : -3))
 }
 
+// colorOfKind is the color of a trial that has no result.
+export const colorOfKind = (trialKind: number): string | undefined =>
+  ({
+    [TrialKind.running]: colors.running,
+    [TrialKind.diverged]: colors.diverged,
+    [TrialKind.failed]: colors.failed,
+    [TrialKind.cancelled]: colors.muted,
+  })[trialKind]
+
 // drawTrialMarker draws a trial: as a dot, as a ring if it was stopped early or is short, with a halo while it runs, as
-// a cross if it diverged, and as a tick if it failed.
+// a cross if it diverged, and as a tick if it failed or was cancelled.
 export function drawTrialMarker(
   pen: Pen,
   trialKind: number,
@@ -105,15 +115,8 @@ export function drawTrialMarker(
     pen.arc(x, y, r, 0, 7)
   }
   pen.lineWidth = 1.5
-  pen.fillStyle = pen.strokeStyle =
-    trialKind === TrialKind.running
-      ? colors.running
-      : trialKind === TrialKind.diverged
-        ? colors.diverged
-        : trialKind === TrialKind.failed
-          ? colors.failed
-          : color
-  if (trialKind === TrialKind.diverged || trialKind === TrialKind.failed) {
+  pen.fillStyle = pen.strokeStyle = colorOfKind(trialKind) ?? color
+  if (trialKind === TrialKind.diverged || trialKind === TrialKind.failed || trialKind === TrialKind.cancelled) {
     const aside = trialKind === TrialKind.diverged ? radius : 0
     pen.beginPath()
     pen.moveTo(x - aside, y - radius)
@@ -133,6 +136,15 @@ export function drawTrialMarker(
   traceCircle(radius)
   if (trialKind === TrialKind.stopped || trialKind === TrialKind.short) pen.stroke()
   else pen.fill()
+}
+
+// drawSelectionRing marks a dot that is selected, or under the pointer.
+export function drawSelectionRing(pen: Pen, x: number, y: number): void {
+  pen.strokeStyle = colors.accent
+  pen.lineWidth = 2
+  pen.beginPath()
+  pen.arc(x, y, 6, 0, 7)
+  pen.stroke()
 }
 
 // splitIntoColorLayers splits rows by their hue. With a scale there is one layer.

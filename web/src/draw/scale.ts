@@ -3,6 +3,8 @@
 
 import { type Column, shortCategoryLabels } from '../trials/column'
 import { multiplyAll } from '../trials/labels'
+import { memoize } from '../trials/memoize'
+import { sortedSample } from '../trials/order'
 import { formatNumber } from '../ui/format'
 
 export interface Scale {
@@ -105,11 +107,8 @@ function logScaleWithGap(low: number, firstPositive: number, high: number): Scal
 }
 
 // smallestPositive is the smallest value above 0; Infinity if there is none.
-export function smallestPositive(values: ArrayLike<number>, valueCount: number): number {
-  let least = Infinity
-  for (let i = 0; i < valueCount; i++) if (values[i]! > 0) least = Math.min(least, values[i]!)
-  return least
-}
+export const smallestPositive = (values: Float64Array): number =>
+  values.reduce((least, v) => (v > 0 && v < least ? v : least), Infinity)
 
 export function categoryScale(texts: string[]): Scale {
   const n = Math.max(texts.length, 1)
@@ -138,17 +137,22 @@ export function discreteScale(values: number[]): Scale {
   }
 }
 
-type EmptyRange = null
+// ValueRange includes its ends. Among categories, they are positions.
+export interface ValueRange {
+  low: number
+  high: number
+}
 
-// valueRangeBetween is the range of values between two positions of an axis; null if no value is there.
-export function valueRangeBetween(
-  scale: Scale,
-  fromPosition: number,
-  toPosition: number,
-): { low: number; high: number } | EmptyRange {
+// valueRangeBetween is the range of values between two positions of an axis; null if no value is there. Its ends have no
+// more digits than a pointer can choose.
+export function valueRangeBetween(scale: Scale, fromPosition: number, toPosition: number): ValueRange | null {
   const [low, high] = [Math.max(0, Math.min(fromPosition, toPosition)), Math.min(1, Math.max(fromPosition, toPosition))]
+  const roundedValue = (at: number) => {
+    const unit = 10 ** Math.floor(Math.log10(scale.value(at + 0.001) - scale.value(at)))
+    return Math.round(scale.value(at) / unit) * unit
+  }
   if (!scale.texts)
-    return { low: low <= 0 ? -Infinity : scale.value(low), high: high >= 1 ? Infinity : scale.value(high) }
+    return { low: low <= 0 ? -Infinity : roundedValue(low), high: high >= 1 ? Infinity : roundedValue(high) }
   const n = scale.texts.length
   const [first, last] = [Math.ceil(low * n - 0.5 - 1e-9), Math.floor(high * n - 0.5 + 1e-9)]
   if (first > last) return null
@@ -156,16 +160,12 @@ export function valueRangeBetween(
 }
 
 // finiteExtent is the minimum and the maximum finite value.
-export function finiteExtent(
-  values: ArrayLike<number>,
-  valueCount = values.length,
-  includeMask?: Uint8Array,
-): [min: number, max: number] {
+export function finiteExtent(values: ArrayLike<number>): [min: number, max: number] {
   let low = Infinity
   let high = -Infinity
-  for (let i = 0; i < valueCount; i++) {
+  for (let i = 0; i < values.length; i++) {
     const v = values[i]!
-    if ((includeMask && !includeMask[i]) || !(v - v === 0)) continue
+    if (v - v !== 0) continue
     if (v < low) low = v
     if (v > high) high = v
   }
@@ -174,22 +174,17 @@ export function finiteExtent(
 
 // isSpreadMoreEvenlyOnLogScale reports whether values are spread more evenly on a logarithmic scale, as learning rates
 // often are.
-export function isSpreadMoreEvenlyOnLogScale(values: ArrayLike<number>, valueCount = values.length): boolean {
-  const finite: number[] = []
-  const step = Math.max(1, Math.floor(valueCount / 2000)) // a sample is enough to estimate the median
-  const [low, high] = finiteExtent(values, valueCount)
+export function isSpreadMoreEvenlyOnLogScale(values: ArrayLike<number>): boolean {
+  const [low, high] = finiteExtent(values)
   if (!(low > 0) || high / low < 10) return false
-  for (let i = 0; i < valueCount; i += step) if (values[i]! - values[i]! === 0) finite.push(values[i]!)
-  finite.sort((a, b) => a - b)
+  const finite = sortedSample(values)
   const half = finite[finite.length >> 1]!
   return Math.abs(half - Math.sqrt(low * high)) < Math.abs(half - (low + high) / 2)
 }
 
-type NoOutliers = undefined
-
 // outlierThreshold returns the value beyond which bad results would squeeze the good half of the trials into a corner
 // of a scale; undefined if there are none. Among only a few trials, none is an outlier.
-export function outlierThreshold(bestFirst: ArrayLike<number>): number | NoOutliers {
+export function outlierThreshold(bestFirst: ArrayLike<number>): number | undefined {
   const n = bestFirst.length
   if (n < 8) return undefined
   const [best, median, worst] = [bestFirst[0]!, bestFirst[n >> 1]!, bestFirst[n - 1]!]
@@ -197,54 +192,38 @@ export function outlierThreshold(bestFirst: ArrayLike<number>): number | NoOutli
   return median !== best && Math.abs(worst - best) > 2 * Math.abs(limit - best) ? limit : undefined
 }
 
-// columnOutlierThreshold is the outlier threshold of the objective's column.
-function columnOutlierThreshold(column: Column, rowCount: number, best: number, worst: number): number | NoOutliers {
-  const some: number[] = []
-  const step = Math.max(1, Math.floor(rowCount / 2000))
-  for (let i = 0; i < rowCount; i += step) if (column.values[i]! - column.values[i]! === 0) some.push(column.values[i]!)
-  some.sort((a, b) => (column.worst === 'low' ? b - a : a - b))
-  return outlierThreshold([best, ...some.slice(1, -1), worst])
-}
-
-type ValueRange = [low: number, high: number]
+type Extent = [low: number, high: number]
 
 // zoomToGoodRanges returns the part of the range of some curves that resolves the good ones. The good curves stay
 // whole.
-export function zoomToGoodRanges(fullRange: ValueRange, goodRanges: ValueRange[]): ValueRange {
+export function zoomToGoodRanges(fullRange: Extent, goodRanges: Extent[]): Extent {
   const [low, high] = finiteExtent(goodRanges.flat())
   if (goodRanges.length === 0 || !(high > low)) return fullRange
-  const near: ValueRange = [
-    Math.max(fullRange[0], low - (high - low) / 5),
-    Math.min(fullRange[1], high + (high - low) / 5),
-  ]
+  const near: Extent = [Math.max(fullRange[0], low - (high - low) / 5), Math.min(fullRange[1], high + (high - low) / 5)]
   return fullRange[1] - fullRange[0] > 2 * (near[1] - near[0]) ? near : fullRange
 }
 
 // chooseScale chooses the scale that shows a column best.
-export function chooseScale(column: Column, rowCount: number): Scale {
+export function chooseScale(column: Column): Scale {
   if (column.texts) return categoryScale(shortCategoryLabels(column)!)
   const { factor = 1, ...plain } = column
   if (factor !== 1) {
-    const s = chooseScale({ ...plain, values: multiplyAll(column.values, factor) as Float64Array }, rowCount)
+    const s = chooseScale({ ...plain, values: multiplyAll(column.values, factor) })
     return { ...s, at: (v) => s.at(v * factor), value: (at) => s.value(at) / factor }
   }
-  const few = column.of === 'parameter' ? distinctValuesIfDiscrete(column, rowCount) : null
+  const { values, scale, goal } = column
+  const few = column.of === 'parameter' ? distinctValuesIfDiscrete(column) : null
   if (few && few.length > 1 && few.length <= 12) return discreteScale(few)
-  const [low, high] = finiteExtent(column.values, rowCount)
-  if (column.log && low <= 0) {
-    const firstPositive = smallestPositive(column.values, rowCount)
-    if (firstPositive < high) return logScaleWithGap(low, firstPositive, high)
-  }
-  const log = (column.log ?? isSpreadMoreEvenlyOnLogScale(column.values, rowCount)) && low > 0
-  // A logarithm resolves small losses.
+  const [low, high] = finiteExtent(values)
+  if (scale === 'log' && low <= 0 && smallestPositive(values) < high)
+    return logScaleWithGap(low, smallestPositive(values), high)
+  const log = (scale ? scale === 'log' : isSpreadMoreEvenlyOnLogScale(values)) && low > 0
+  // A few very bad results must not squeeze the others. A logarithm resolves small losses, too.
+  const ascending = goal ? [low, ...sortedSample(values).slice(1, -1), high] : []
   const limit =
-    column.worst === 'low'
-      ? columnOutlierThreshold(column, rowCount, high, low)
-      : column.worst && !log
-        ? columnOutlierThreshold(column, rowCount, low, high)
-        : undefined
+    goal === 'maximize' ? outlierThreshold(ascending.reverse()) : log ? undefined : outlierThreshold(ascending)
   if (limit === undefined) return log ? logScale(low, high) : linearScale(low, high)
-  return { ...(column.worst === 'low' ? linearScale(limit, high) : linearScale(low, limit)), cut: column.worst! }
+  return goal === 'maximize' ? { ...linearScale(limit, high), cut: 'low' } : { ...linearScale(low, limit), cut: 'high' }
 }
 
 // AxisPositions has the position of each trial on a column's axis, from 0 to 1; NaN for trials without a value.
@@ -253,30 +232,11 @@ export interface AxisPositions {
   at: Float32Array
 }
 
-interface VersionedRows {
-  rows: number
-  dataVersion: number
-}
-
-// memoizePerColumn caches the result of compute for each column until the trials change, because each change of a
-// filter needs it again.
-export function memoizePerColumn<T>(
-  compute: (column: Column, rowCount: number, m: VersionedRows) => T,
-): (m: VersionedRows, column: Column) => T {
-  const cache = new WeakMap<Column, { version: number; made: T }>()
-  return (m, c) => {
-    const old = cache.get(c)
-    if (old?.version === m.dataVersion) return old.made
-    const made = compute(c, m.rows, m)
-    cache.set(c, { version: m.dataVersion, made })
-    return made
-  }
-}
-
 // jitteredAxisPositionsOf leaves a little room at both ends of the axis. It spreads trials that share one of a few
 // values, so that they do not cover each other. The same trial always has the same position.
-export const jitteredAxisPositionsOf = memoizePerColumn((c, rowCount): AxisPositions => {
-  const inner = chooseScale(c, rowCount)
+export const jitteredAxisPositionsOf = memoize((c: Column): AxisPositions => {
+  const rowCount = c.values.length
+  const inner = chooseScale(c)
   const n = inner.texts?.length ?? 0
   const [from, part] = n ? [0, 1] : [0.03, 0.94]
   const scale: Scale = n
@@ -302,7 +262,7 @@ export const jitteredAxisPositionsOf = memoizePerColumn((c, rowCount): AxisPosit
     jitter += 0.618034
     if (jitter >= 1) jitter -= 1
   }
-  if (c.worst)
+  if (inner.cut)
     for (let r = 0; r < rowCount; r++) at[r] = at[r]! < from - 1e-6 ? 0 : at[r]! > from + part + 1e-6 ? 1 : at[r]!
   return { scale, at }
 })
@@ -311,12 +271,11 @@ const maxDiscreteValues = 16
 
 // distinctValuesIfDiscrete returns the different values of a column in ascending order. It returns null if there are
 // many, or if the values seem to come from a range: the first trials of a random search have few values, too.
-export function distinctValuesIfDiscrete(column: Column, rowCount: number): number[] | null {
+export const distinctValuesIfDiscrete = memoize((column: Column): number[] | null => {
   const seen: number[] = []
   let last = NaN
   let known = 0
-  for (let i = 0; i < rowCount; i++) {
-    const v = column.values[i]!
+  for (const v of column.values) {
     if (v === v) known++
     if (v === last || v !== v || seen.includes(v)) continue
     if (seen.length === maxDiscreteValues) return null
@@ -324,4 +283,4 @@ export function distinctValuesIfDiscrete(column: Column, rowCount: number): numb
   }
   if (!column.choices && !column.texts && known < 2 * seen.length) return null
   return seen.sort((a, b) => a - b)
-}
+})

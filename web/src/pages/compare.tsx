@@ -3,21 +3,13 @@
 
 import { useState } from 'preact/hooks'
 import { type ProgressUpdate, useEventStream } from '../api/events'
-import {
-  decodeTrialNumber,
-  encodeTrialNumber,
-  isMultiSweep,
-  queryString,
-  sweepApiPath,
-  trialLabel,
-  trialPagePath,
-} from '../api/paths'
+import { encodeTrialNumber, isMultiSweep, queryString, sweepApiPath, trialLabel, trialPagePath } from '../api/paths'
 import { getJsonWhenOnline } from '../api/requests'
 import { type SweepDetails } from '../api/sweeps'
 import { delayBackgroundRequests, useThrottledRequest } from '../api/throttle'
 import { type JsonNumber, type TrialDetails, type TrialRow, hasEnded, parseNumberOrNaN } from '../api/trials'
 import { currentPath } from '../api/urlprefix'
-import { sortMetricsByRelevance } from '../trials/column'
+import { filterForTrials } from '../trials/filter'
 import { displayFactorOf, labelOf, setLabels } from '../trials/labels'
 import { ErrorMessage, TrialStateBadge, useRerenderOnTheme } from '../ui/components'
 import { Checkbox } from '../ui/controls'
@@ -35,20 +27,6 @@ import { useUrlParam } from '../ui/url'
 import { Gallery } from '../views/artifacts'
 import { MetricCharts, trialColorLookupIfFew } from '../views/metrics'
 
-// filterExpressionForTrials is the filter that finds trials by their numbers on the page.
-function filterExpressionForTrials(sweep: string, encodedTrialNumbers: number[]): string {
-  const indicesBySweep = new Map<string, number[]>()
-  for (const n of encodedTrialNumbers) {
-    const t = decodeTrialNumber(sweep, n)
-    indicesBySweep.set(t.sweep, [...(indicesBySweep.get(t.sweep) ?? []), t.index])
-  }
-  return [...indicesBySweep]
-    .map(
-      ([name, list]) => `${isMultiSweep(sweep) ? `sweep == ${JSON.stringify(name)} && ` : ''}index in [${list.join()}]`,
-    )
-    .join(' || ')
-}
-
 interface ComparedTrial extends TrialRow {
   error: string
   stopped: boolean
@@ -58,7 +36,7 @@ export function ComparePage({ sweep }: { sweep: string }) {
   const [list, setList] = useUrlParam('trials', '')
   const [all, setAll] = useUrlParam('all', '')
   const [reference, setReference] = useUrlParam('to', '')
-  const [rows, setRows] = useState<ComparedTrial[]>([]) // the best first
+  const [loaded, setRows] = useState<ComparedTrial[]>() // the best first
   const [details, setDetails] = useState<SweepDetails | null>(null)
   const [error, setError] = useState('')
   const [hoveredTrial, setHoveredTrial] = useState<number | undefined>(undefined)
@@ -67,21 +45,21 @@ export function ComparePage({ sweep }: { sweep: string }) {
     .filter(Boolean)
     .map(Number)
     .filter((n) => Number.isInteger(n) && n >= 0)
-  const [changeCount, setChangeCount] = useState(0)
-  const [reloadKey, setReloadKey] = useState(0)
+  const rows = loaded ?? []
+  const [latestEvent, setLatestEvent] = useState<unknown>()
   const names = sweep.split(',')
   const load = async () => {
     try {
       const found =
         numbers.length > 0
           ? await getJsonWhenOnline<TrialRow[]>(
-              `${sweepApiPath(sweep)}/trials${queryString({ where: filterExpressionForTrials(sweep, numbers) })}`,
+              `${sweepApiPath(sweep)}/trials${queryString({ where: filterForTrials(sweep, numbers) })}`,
             )
           : []
       const stopped =
         found.length > 0
           ? await getJsonWhenOnline<TrialRow[]>(
-              `${sweepApiPath(sweep)}/trials${queryString({ where: `(${filterExpressionForTrials(sweep, numbers)}) && class == "stopped"` })}`,
+              `${sweepApiPath(sweep)}/trials${queryString({ where: `(${filterForTrials(sweep, numbers)}) && class == "stopped"` })}`,
             )
           : []
       const errors = await Promise.all(
@@ -104,20 +82,19 @@ export function ComparePage({ sweep }: { sweep: string }) {
           index: r.sweep ? encodeTrialNumber(names.indexOf(r.sweep), r.index) : r.index,
         })),
       )
-      setReloadKey((n) => n + 1)
       setError('')
     } catch (e) {
       setError((e as Error).message)
     }
   }
-  useThrottledRequest(load, [sweep, list, changeCount], 500, 'points')
-  const connection = useEventStream('/api/events' + queryString({ sweep: isMultiSweep(sweep) ? '' : sweep }), {
-    again: () => setChangeCount((n) => n + 1),
-    home: () => setChangeCount((n) => n + 1),
+  useThrottledRequest(load, [sweep, list, latestEvent], 500, 'points')
+  const connection = useEventStream('/api/events' + queryString({ sweep }), {
+    again: setLatestEvent,
+    sweeps: setLatestEvent,
     sweep: (data) => {
       const p = data as ProgressUpdate
       delayBackgroundRequests(p.rest, p.ended)
-      if (!p.ended || [...p.running, ...p.ended].some((r) => numbers.includes(r.index))) setChangeCount((n) => n + 1)
+      if (!p.ended || [...p.running, ...p.ended].some((r) => numbers.includes(r.index))) setLatestEvent(p)
     },
   })
   useRerenderOnTheme()
@@ -131,7 +108,9 @@ export function ComparePage({ sweep }: { sweep: string }) {
   )
   const series = trialColorLookupIfFew(rows.map((r) => r.index))
   const objective = details?.metric
-  const metrics = sortMetricsByRelevance([...new Set(rows.flatMap((r) => Object.keys(r.metrics)))], objective)
+  const metrics = [...new Set(rows.flatMap((r) => Object.keys(r.metrics)))].sort(
+    (a, b) => Number(b === objective) - Number(a === objective),
+  )
 
   const parameters = [...new Set(rows.flatMap((r) => flattenParameters(r.params).map(([k]) => k)))]
   const short = shortestUniqueNames(parameters)
@@ -196,7 +175,7 @@ export function ComparePage({ sweep }: { sweep: string }) {
   }
   const formatParameter = (r: TrialRow, name: string) =>
     formatParameterValue(new Map(flattenParameters(r.params)).get(name))
-  const missing = reloadKey > 0 ? numbers.filter((n) => !rows.some((r) => r.index === n)) : []
+  const missing = loaded ? numbers.filter((n) => !rows.some((r) => r.index === n)) : []
   return (
     <Page breadcrumbs={path} connection={connection}>
       <section>
@@ -297,13 +276,12 @@ export function ComparePage({ sweep }: { sweep: string }) {
         sweep={sweep}
         metrics={metrics}
         indices={rows.map((r) => r.index)}
-        reloadKey={reloadKey}
+        reloadKey={loaded}
         initialCount={12}
-        objective={objective}
         hoveredTrial={hoveredTrial}
       />
       {!isMultiSweep(sweep) && (
-        <Gallery sweep={sweep} trials={rows.map(({ index }) => ({ index }))} reloadKey={reloadKey} />
+        <Gallery sweep={sweep} trials={rows.map(({ index }) => ({ index }))} reloadKey={loaded} />
       )}
     </Page>
   )

@@ -199,7 +199,6 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
         indices={[index]}
         reloadKey={reloadKey}
         initialCount={6}
-        objective={objective}
       />
       <SystemUsageCharts sweep={sweep} series={trial.machine} indices={[index]} reloadKey={reloadKey} />
       <TrialArtifacts sweep={sweep} index={index} reloadKey={reloadKey} />

@@ -1,6 +1,6 @@
 // Most filters compare columns with values, as in width < 64 && optimizer contains "adam". The page evaluates such
-// filters itself, so that the views follow each keystroke. The coordinator evaluates them too, and its response is
-// final.
+// filters itself, so that the views follow each keystroke, even after swath has exited. It leaves all others to the
+// coordinator. The tests of both read web/test/filters.json.
 
 import { type Column } from './column'
 
@@ -8,7 +8,7 @@ import { type Column } from './column'
 // or the values are indices into the list texts of a column. Evaluating each part for all rows is several times as fast
 // as evaluating the whole expression row by row.
 interface Operand {
-  type: 'number' | 'truth' | 'text'
+  type: 'number' | 'truth' | 'boolean' | 'text' // unlike the truth of a comparison, a boolean may be missing
   values: Float64Array
   text?: string
   texts?: string[]
@@ -21,14 +21,16 @@ type BinaryOperation = (a: number, b: number) => boolean | number
 
 // nearlyEqual reports whether numbers differ only by errors of rounding: 0.30000000000000004 is shown as 0.3. Integers
 // have none.
-const nearlyEqual = (a: number, b: number): boolean =>
+export const nearlyEqual = (a: number, b: number): boolean =>
   a === b || (Math.abs(a - b) <= 4e-15 * Math.min(Math.abs(a), Math.abs(b)) && (a % 1 !== 0 || b % 1 !== 0))
+
+export const isAtMost = (a: number, b: number): boolean => a <= b || nearlyEqual(a, b)
 
 const operators: Record<string, BinaryOperation> = {
   '<': (a, b) => a < b && !nearlyEqual(a, b),
-  '<=': (a, b) => a <= b || nearlyEqual(a, b),
+  '<=': isAtMost,
   '>': (a, b) => a > b && !nearlyEqual(a, b),
-  '>=': (a, b) => a >= b || nearlyEqual(a, b),
+  '>=': (a, b) => isAtMost(b, a),
   '==': nearlyEqual,
   '!=': (a, b) => !Number.isNaN(a) && !Number.isNaN(b) && !nearlyEqual(a, b), // false if a value is missing
   '+': (a, b) => a + b,
@@ -69,7 +71,8 @@ function combineOperands(
 
 function compareOperands(a: Operand, operator: string, b: Operand): Operand {
   const search = stringOperators[operator]
-  if (a.type !== 'text' && !search) return combineOperands(a, b, 'number', 'truth', operators[operator]!)
+  const type = a.type === 'boolean' && ['==', '!='].includes(operator) ? 'boolean' : 'number'
+  if (a.type !== 'text' && !search) return combineOperands(a, b, type, 'truth', operators[operator]!)
   if (!a.texts || b.text === undefined) throw unsupportedExpression
   if (search) {
     const found = a.texts.map((t) => Number(search(t, b.text!)))
@@ -80,31 +83,35 @@ function compareOperands(a: Operand, operator: string, b: Operand): Operand {
   return combineOperands(a, { ...b, values: b.values.fill(place) }, 'text', 'truth', operators[operator]!)
 }
 
+// columnOperand returns the values of a column that has one type. The category null is a missing value.
+function columnOperand({ type, values, texts, literals }: Column): Operand {
+  if (type === 'list' || type === 'mixed') throw unsupportedExpression
+  if (!literals) return { type, values, ...(type === 'text' && { texts: [] }) }
+  const valueOf = (literal: string, i: number) =>
+    literal === 'nil' ? NaN : type === 'number' ? Number(literal) : type === 'boolean' ? Number(literal === 'true') : i
+  const categories = literals.map(valueOf)
+  return { type, values: values.map((v) => categories[v] ?? NaN), ...(type === 'text' && { texts: texts! }) }
+}
+
 // fixEqualsAndQuoteValues reads a single = as ==, which it can only mean. It also quotes a word that is a value of the
 // column it is compared with, as in optimizer = adamw. Strings in quotes stay as they are.
-export const fixEqualsAndQuoteValues = (where: string, columns?: Map<string, Column>): string =>
+export const fixEqualsAndQuoteValues = (where: string, columns: Column[]): string =>
   where
     .replace(/"(?:[^"\\]|\\.)*"?|'(?:[^'\\]|\\.)*'?|[<>=!]=|=/g, (part) => (part === '=' ? '==' : part))
     .replace(
       /"(?:[^"\\]|\\.)*"?|'(?:[^'\\]|\\.)*'?|([\p{L}_][\p{L}\p{N}_.]*)(\s*[=!]=\s*)([\p{L}_][\p{L}\p{N}_./-]*)/gu,
       (all, name?: string, operator?: string, word = '') =>
         name &&
-        columns?.get(name)?.texts?.includes(word) &&
-        !columns.has(word) &&
+        columns.find((c) => c.expr === name)?.literals?.includes(`"${word}"`) &&
+        !columns.some((c) => c.expr === word) &&
         !['true', 'false', 'null', 'nil'].includes(word)
           ? `${name}${operator}"${word}"`
           : all,
     )
 
-type RowMask = Uint8Array
-
 // evaluateFilterIfSupported returns a 1 for each row for which the expression is true. It returns null if the page
 // cannot evaluate the expression.
-export function evaluateFilterIfSupported(
-  where: string,
-  columns: Map<string, Column>,
-  rowCount: number,
-): RowMask | null {
+export function evaluateFilterIfSupported(where: string, columns: Column[], rowCount: number): Uint8Array | null {
   const tokens: RegExpExecArray[] = []
   for (tokenPattern.lastIndex = 0; tokenPattern.lastIndex < where.length;) {
     const w = tokenPattern.exec(where)
@@ -175,12 +182,13 @@ export function evaluateFilterIfSupported(
       const a = parseUnary()
       return combineOperands(a, a, 'number', 'number', f)
     }
-    const c = columns.get(name ?? '')
+    const c = columns.find((column) => column.expr === (name ?? ''))
     if (number !== undefined) return { type: 'number', values: new Float64Array(rowCount).fill(Number(number)) }
     if (text !== undefined) return { type: 'text', values: new Float64Array(rowCount), text }
+    if (name === 'true' || name === 'false')
+      return { type: 'boolean', values: new Float64Array(rowCount).fill(Number(name === 'true')) }
     if (!c) throw unsupportedExpression
-    const values = c.values.subarray(0, rowCount)
-    return c.texts ? { type: 'text', values, texts: c.texts } : { type: 'number', values }
+    return columnOperand(c)
   }
   try {
     const all = parseOr()

@@ -1,8 +1,10 @@
 // The best result of a search as a function of the compute that it has used.
 
-import { memoizePerColumn } from '../draw/scale'
-import { type SweepModel, TrialKind } from './model'
+import { type TrialData } from './data'
+import { memoize } from './memoize'
+import { type SweepModel } from './model'
 import { sortedIndices } from './order'
+import { TrialKind, Trials } from './trials'
 
 export interface BestSoFarHistory {
   // Whether compute is in seconds of trial time; imported trials may have no times, and are counted instead.
@@ -14,19 +16,16 @@ export interface BestSoFarHistory {
   since: number // trials that have ended after the last record
 }
 
-const rowsByEndTime = memoizePerColumn((durations, rows, m): Int32Array => {
-  const start = (m as SweepModel).columns.find((c) => c.of === 'start')?.values
-  return sortedIndices(
-    Float64Array.from({ length: rows }, (_, r) =>
-      start && start[r]! > 0 ? start[r]! / 1e9 + (durations.values[r]! || 0) : r,
-    ),
-  )
+const rowsByEndTime = memoize((data: TrialData): Int32Array => {
+  const trials = new Trials(data)
+  const durations = trials.column('duration_s').values
+  return sortedIndices(trials.startTimes.map((start, r) => (start > 0 ? start / 1e9 + (durations[r] || 0) : r)))
 })
 
 // bestSoFarHistory includes the time of failed trials, but not their values.
 export function bestSoFarHistory(model: SweepModel): BestSoFarHistory {
   const durations = model.column('duration_s')
-  const { kinds, ineligible, mask } = model
+  const { kinds, eligible, mask } = model
   const results = model.result.values
   const sign = model.maximize ? 1 : -1
   const h: BestSoFarHistory = {
@@ -37,11 +36,11 @@ export function bestSoFarHistory(model: SweepModel): BestSoFarHistory {
     since: 0,
   }
   let best = -Infinity
-  for (const r of rowsByEndTime(model, durations)) {
-    if (!mask[r] || kinds[r] === TrialKind.running || kinds[r] === TrialKind.none) continue
+  for (const r of rowsByEndTime(model.data)) {
+    if (!mask[r] || kinds[r] === TrialKind.running || kinds[r] === TrialKind.pending) continue
     h.spent[r] = h.total += h.timed ? durations.values[r]! || 0 : 1
     h.since++
-    if (ineligible[r] || !Number.isFinite(results[r]) || sign * results[r]! <= best) continue
+    if (!eligible[r] || !Number.isFinite(results[r]) || sign * results[r]! <= best) continue
     best = sign * results[r]!
     h.records.push(r)
     h.since = 0

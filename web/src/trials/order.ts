@@ -1,10 +1,11 @@
-// sortedIndices returns the indices of the first count values in ascending or descending order. Equal values keep
+// sortedIndices returns the indices of the values in ascending or descending order. Equal values keep
 // their order, and NaN comes last.
 //
 // Browsers sort plain numbers several times as fast as indices with a comparison function. So the lowest bits of each
 // value are replaced by its index. Values that differ only in these bits are sorted once more with a comparison
 // function.
-export function sortedIndices(values: ArrayLike<number>, count = values.length, descending = false): Int32Array {
+export function sortedIndices(values: ArrayLike<number>, descending = false): Int32Array {
+  const count = values.length
   const value = (index: number) => (descending ? -values[index]! : values[index]!) + 0 // + 0 turns -0 into 0
   const low = 2 ** (32 - Math.clz32(count)) - 1 // mask of the bits for an index
   const keys = new Float64Array(count)
@@ -33,4 +34,12 @@ export function sortedIndices(values: ArrayLike<number>, count = values.length, 
   }
   for (let i = 0, k = numbers; k < count; i++) if (values[i] !== values[i]) out[k++] = i
   return out
+}
+
+// sortedSample returns some thousand finite values in ascending order, which is enough to estimate quantiles.
+export function sortedSample(values: ArrayLike<number>): number[] {
+  const sample: number[] = []
+  const step = Math.max(1, Math.floor(values.length / 2000))
+  for (let i = 0; i < values.length; i += step) if (Number.isFinite(values[i])) sample.push(values[i]!)
+  return sample.sort((a, b) => a - b)
 }

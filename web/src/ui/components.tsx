@@ -1,33 +1,16 @@
 // Components that several pages share.
 
-import { type ComponentChildren } from 'preact'
-import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
-import { type ModelChange, type SweepModel } from '../trials/model'
+import { type ComponentChildren, Component } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
 
-// useRerenderOnChange renders a component again after changes of a model. It lets the drawings go first, because the
-// user looks at them.
-export function useRerenderOnChange(model: SweepModel, changes: ModelChange[]): void {
-  const [, rerender] = useState(0)
-  useLayoutEffect(() => {
-    // a later subscription would miss a change that a parent makes while it mounts
-    let frame = 0
-    let timer = 0
-    const unsubscribe = model.subscribe((change) => {
-      if (frame || !changes.includes(change)) return
-      frame = requestAnimationFrame(() => {
-        timer = window.setTimeout(() => {
-          frame = 0
-          rerender((n) => n + 1)
-        })
-      })
-    })
-    return () => {
-      unsubscribe()
-      cancelAnimationFrame(frame)
-      clearTimeout(timer)
+// memo renders a component again only if one of its props has changed. So a figure is drawn only for a new model.
+export const memo = <P extends object>(Inner: (props: P) => ComponentChildren) =>
+  class extends Component<P> {
+    override shouldComponentUpdate(next: P): boolean {
+      return Object.entries(next).some(([name, value]) => value !== this.props[name as keyof P])
     }
-  }, [model])
-}
+    render = () => <Inner {...this.props} />
+  }
 
 // useRerenderOnTheme renders a component again when the colors change. Figures do this themselves.
 export function useRerenderOnTheme(): void {

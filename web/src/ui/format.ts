@@ -1,6 +1,7 @@
 // Formats numbers, times and amounts for display.
 
 import { labelOf } from '../trials/labels'
+import { sortedSample } from '../trials/order'
 
 // formatNumber prints four significant digits, as in 0.5083, 1635 or 3e-5. The text can be copied into a filter. There
 // are more digits if four would make a perfect score of a number that is less: 0.99996 is not 1.
@@ -24,21 +25,13 @@ export function formatNumber(v: number, significantDigits = 4): string {
 // uniformFormatter returns the function that prints the numbers of a column in one format: with the same number of
 // decimals, as in 0.9350 and 0.9351, or with the same exponent, as in 8.0e-4 and 17.7e-4. Numbers that span decades get
 // the decimals that the smaller ones need, or else each its own exponent.
-export function uniformFormatter(
-  values: ArrayLike<number>,
-  valueCount = values.length,
-  significantDigits = 4,
-): (v: number) => string {
-  const sizes: number[] = []
-  const step = Math.max(1, Math.floor(valueCount / 2000)) // a sample is enough to estimate the quantiles
-  for (let i = 0; i < valueCount; i += step)
-    if (values[i]! - values[i]! === 0 && values[i] !== 0) sizes.push(Math.abs(values[i]!))
-  sizes.sort((a, b) => a - b)
-  const [low, half, high] = [0.1, 0.5, 0.9].map((part) => sizes[Math.floor(sizes.length * part)]!) as [
-    number,
-    number,
-    number,
-  ]
+export function uniformFormatter(values: ArrayLike<number>, significantDigits = 4): (v: number) => string {
+  const sizes = sortedSample(values)
+    .filter(Boolean)
+    .map(Math.abs)
+    .sort((a, b) => a - b)
+  const quantile = (part: number) => sizes[Math.floor(sizes.length * part)]!
+  const [low, half, high] = [quantile(0.1), quantile(0.5), quantile(0.9)]
   if (sizes.every((v) => v % 1 === 0)) return (v) => formatNumber(v, significantDigits)
   if (high / low > 100) return wideRangeFormatter(sizes, significantDigits)
   const power = half < 1e-3 || half >= 1e7 ? Math.floor(Math.log10(low)) : 0
@@ -46,7 +39,7 @@ export function uniformFormatter(
   if (power !== 0 && high >= 10 ** (power + 2)) return wideRangeFormatter(sizes, significantDigits)
   const most = Math.max(0, significantDigits - 1 - Math.floor(Math.log10(half)) + power)
   let places = 0
-  for (let i = 0; i < valueCount && places < most; i++) {
+  for (let i = 0; i < values.length && places < most; i++) {
     const v = values[i]! / 10 ** power
     while (places < most && Math.abs(v * 10 ** places - Math.round(v * 10 ** places)) > 1e-9) places++
   }
@@ -77,14 +70,13 @@ function wideRangeFormatter(sortedMagnitudes: number[], significantDigits: numbe
 export function distinguishingFormatter(
   values: ArrayLike<number>,
   toDistinguish: ArrayLike<number> = values,
-  valueCount = values.length,
   minDigits = 4,
 ): (v: number) => string {
   const different = [...new Set(Array.from(toDistinguish))]
-  const format = uniformFormatter(values, valueCount, minDigits)
+  const format = uniformFormatter(values, minDigits)
   return minDigits === 9 || new Set(different.map(format)).size === different.length
     ? format
-    : distinguishingFormatter(values, toDistinguish, valueCount, minDigits + 1)
+    : distinguishingFormatter(values, toDistinguish, minDigits + 1)
 }
 
 // elideCommonAffixes shortens long texts of a column by what all have in common at their beginnings and ends:
@@ -123,11 +115,15 @@ export function shortestUniqueNames(names: string[]): Map<string, string> {
   )
 }
 
+// decimalsOfMargin is how many decimals show two digits of an uncertainty.
+export const decimalsOfMargin = (margin: number): number =>
+  margin > 0 ? Math.min(9, Math.max(0, 1 - Math.floor(Math.log10(margin)))) : 4
+
 // formatMeanWithMargin writes a mean with its uncertainty: two digits of the uncertainty, and the mean to the same
 // place. The uncertainty is never 0.
 export function formatMeanWithMargin(mean: number, margin: number): string {
   if (!Number.isFinite(margin)) return formatNumber(mean)
-  const places = margin > 0 ? Math.min(9, Math.max(0, 1 - Math.floor(Math.log10(margin)))) : 4
+  const places = decimalsOfMargin(margin)
   const text = margin.toFixed(places)
   return `${mean.toFixed(places)} ± ${Number(text) === 0 ? `< 1e-${places}` : text}`
 }

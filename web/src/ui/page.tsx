@@ -7,24 +7,21 @@ import { useFetchedJson } from '../api/hooks'
 import { currentUser, hasBrowserLogin, role, sendDelete } from '../api/requests'
 import { type Sweep } from '../api/sweeps'
 import { type Theme, theme } from '../draw/colors'
+import { ErrorMessage } from './components'
 import { ConfirmButton } from './confirm'
 import { formatTimestamp } from './format'
 import { Link } from './link'
 import { LoggedInUser, OwnershipNotice, ShowsUsers, hasSeveralUsers } from './users'
 
-export function Page({
-  breadcrumbs,
-  connection,
-  actions,
-  allSweeps,
-  children,
-}: {
+interface PageProps {
   breadcrumbs: [title: string, path: string][]
   connection?: Connection
   actions?: ComponentChildren
   allSweeps?: Sweep[] // loaded if not given, to find out whether there are several users
-  children: ComponentChildren
-}) {
+  children?: ComponentChildren
+}
+
+export function Page({ breadcrumbs, connection, actions, allSweeps, children }: PageProps) {
   const loadedSweeps = useFetchedJson<Sweep[]>(allSweeps ? '' : '/api/sweeps', '')
   const last = breadcrumbs[breadcrumbs.length - 1]
   useEffect(() => {
@@ -83,6 +80,14 @@ export function Page({
     </ShowsUsers.Provider>
   )
 }
+
+// loadingPage stands in for a page whose data has not arrived, or no longer exists.
+export const loadingPage = (props: PageProps, error: string | undefined) => (
+  <Page {...props}>
+    {error ? <ErrorMessage error={error} /> : <p class="empty">Loading…</p>}
+    {error && <Link to="/">All sweeps</Link>}
+  </Page>
+)
 
 function LogOutButton() {
   return (

@@ -7,10 +7,11 @@ import { artifactUrl, queryString, sweepApiPath } from '../api/paths'
 import { getJsonWhenOnline } from '../api/requests'
 import { useThrottledRequest } from '../api/throttle'
 import { type Artifact } from '../api/trials'
-import { columnTitle, sortByImportance } from '../trials/column'
+import { columnTitle } from '../trials/column'
 import { formatIndexRanges } from '../trials/curvedata'
+import { useSelection } from '../trials/hooks'
 import { type SweepModel } from '../trials/model'
-import { useRerenderOnChange } from '../ui/components'
+import { memo } from '../ui/components'
 import { Select } from '../ui/controls'
 import { formatBytes, formatCount, formatWithCommas } from '../ui/format'
 import { Link } from '../ui/link'
@@ -166,19 +167,17 @@ export function Gallery(p: {
 }
 
 // SweepGallery shows the images of the best trials that pass the filter.
-export function SweepGallery({
+export const SweepGallery = memo(function SweepGallery({
   model,
-  importanceOrder,
   showIf,
 }: {
   model: SweepModel
-  importanceOrder: string[]
   showIf(images: Artifact[]): boolean
 }) {
   // About two rows, because the table of trials comes below.
   const [limit, setLimit] = useState(innerWidth < 640 ? 4 : 16)
-  useRerenderOnChange(model, ['data', 'filter', 'hover'])
-  const captionParameters = sortByImportance(model.parameters, importanceOrder).slice(0, 3)
+  useSelection(model)
+  const captionParameters = model.byImportance(model.parameters).slice(0, 3)
   const ranked = model.sortedRows()
   const trials = Array.from(ranked.subarray(0, limit), (row) => ({
     index: model.trialNumber(row),
@@ -189,16 +188,16 @@ export function SweepGallery({
     <Gallery
       sweep={model.sweep}
       trials={trials}
-      reloadKey={model.dataVersion}
+      reloadKey={model.data}
       ranked={model.isRankable}
       showIf={showIf}
       remaining={Math.max(0, ranked.length - limit)}
       showMore={() => setLimit(limit * 2)}
-      onHover={(index) => model.setHover(model.rowOfTrial(index))}
-      hovered={model.hover < 0 ? -1 : model.trialNumber(model.hover)}
+      onHover={(index) => model.selection.setHover(model.rowOfTrial(index))}
+      hovered={model.selection.hover < 0 ? -1 : model.trialNumber(model.selection.hover)}
     />
   )
-}
+})
 
 // StepSlider is a slider over the epochs or steps that have images.
 function StepSlider({

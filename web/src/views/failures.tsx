@@ -1,61 +1,56 @@
 // Why trials failed.
 
-import { isMultiSweep } from '../api/paths'
+import { useState } from 'preact/hooks'
+import { trialPagePath } from '../api/paths'
+import { filterForTrials } from '../trials/filter'
 import { SweepModel } from '../trials/model'
-import { useRerenderOnChange } from '../ui/components'
+import { memo } from '../ui/components'
 import { formatCount } from '../ui/format'
 import { Link } from '../ui/link'
 import { urlParams } from '../ui/url'
 
-const maxReasons = 3
+const initialReasons = 3
 
-// FailureReasons lists why trials failed, the most frequent reason first. Trials that the sweep's time limit ended did
-// not fail.
-export function FailureReasons({ model, outOfTime }: { model: SweepModel; outOfTime: boolean }) {
-  useRerenderOnChange(model, ['data'])
-  const error = model.column('error')
-  const rows = new Map<string, number[]>()
-  if (error.texts?.some(Boolean)) {
-    model.failed.forEach((bad, row) => {
-      const text = bad && !(outOfTime && model.state(row) === 'cancelled') && error.texts![error.values[row]!]
-      if (!text) return
-      const kind = error.error_kinds?.[error.values[row]!] ?? text
-      const failedRows = rows.get(kind)
-      if (failedRows) failedRows.push(row)
-      else rows.set(kind, [row])
-    })
+// FailureReasons lists why trials failed, the most frequent reason first.
+export const FailureReasons = memo(function FailureReasons({ model }: { model: SweepModel }) {
+  const [showsAll, setShowsAll] = useState(false)
+  const [error, state] = [model.column('error'), model.column('state')]
+  const failed = state.texts?.indexOf('failed') ?? -1
+  const rowsByReason = new Map<string, number[]>()
+  for (let row = state.values.indexOf(failed); row >= 0; row = state.values.indexOf(failed, row + 1)) {
+    const reason = model.textOf(error, row) && error.error_kinds![error.values[row]!]!
+    if (reason && !rowsByReason.get(reason)?.push(row)) rowsByReason.set(reason, [row])
   }
-  if (rows.size === 0) return null
-  const reasons = [...rows.values()].sort((a, b) => b.length - a.length)
-  const messageOf = (row: number) => error.texts![error.values[row]!]!
-  const filterOf = (failedRows: number[]) => {
-    const messages = [...new Set(failedRows.map(messageOf))]
-    if (messages.length === 1) return `error == ${JSON.stringify(messages[0])}`
-    // Indices are shorter than messages, but several sweeps share them.
-    if (isMultiSweep(model.sweep)) return `error in ${JSON.stringify(messages)}`
-    return `index in ${JSON.stringify(failedRows.map((row) => model.trialNumber(row)))}`
+  if (rowsByReason.size === 0) return null
+  const reasons = [...rowsByReason.values()].sort((a, b) => b.length - a.length)
+  const filterOf = (rows: number[]) => {
+    const messages = new Set(rows.map((row) => error.literals![error.values[row]!]))
+    if (messages.size === 1) return `state == "failed" && error == ${[...messages][0]}`
+    return filterForTrials(
+      model.sweep,
+      rows.map((row) => model.trialNumber(row)),
+    ) // indices are shorter than messages
   }
   return (
     <section class="failures" aria-label="Why trials failed">
       <h2>Why trials failed</h2>
       <ul>
-        {reasons.slice(0, maxReasons).map((failedRows) => (
-          <li key={failedRows[0]}>
-            <button class="quiet" title="Show only these" onClick={() => urlParams.set('where', filterOf(failedRows))}>
-              {formatCount(failedRows.length, 'trial')}
+        {reasons.slice(0, showsAll ? undefined : initialReasons).map((rows) => (
+          <li key={rows[0]}>
+            <button class="quiet" title="Show only these" onClick={() => urlParams.set('where', filterOf(rows))}>
+              {formatCount(rows.length, 'trial')}
             </button>
-            <Link
-              to={`/sweep/${encodeURIComponent(model.sweep)}/${model.trialNumber(failedRows[0]!)}`}
-              title={messageOf(failedRows[0]!)}
-            >
-              {messageOf(failedRows[0]!)}
+            <Link to={trialPagePath(model.sweep, model.trialNumber(rows[0]!))} title={model.textOf(error, rows[0]!)}>
+              {model.textOf(error, rows[0]!)}
             </Link>
           </li>
         ))}
       </ul>
-      {reasons.length > maxReasons && (
-        <p class="quiet">and {formatCount(reasons.length - maxReasons, 'other reason')}</p>
+      {!showsAll && reasons.length > initialReasons && (
+        <button class="quiet" onClick={() => setShowsAll(true)}>
+          and {formatCount(reasons.length - initialReasons, 'other reason')}
+        </button>
       )}
     </section>
   )
-}
+})

@@ -1,15 +1,27 @@
 // A cell for each pair of values of two parameters. It shows the best or the mean value of the objective, or the number
 // of trials.
 
-import { useMemo, useRef } from 'preact/hooks'
+import { useRef } from 'preact/hooks'
 import { type PlotArea, drawAxes } from '../draw/axes'
 import { colors, contrastingTextColor, cssColor, rampColorAt } from '../draw/colors'
 import { Figure } from '../draw/figure'
 import { type Pen } from '../draw/pen'
-import { type Scale, categoryScale, chooseScale, distinctValuesIfDiscrete, memoizePerColumn } from '../draw/scale'
+import {
+  type Scale,
+  type ValueRange,
+  categoryScale,
+  chooseScale,
+  distinctValuesIfDiscrete,
+  valueRangeBetween,
+} from '../draw/scale'
+import { colorRampOf } from '../draw/shade'
 import { characterWidth, drawTooltip, formatTooltipLine } from '../draw/text'
-import { type Column, columnTitle, shortCategoryLabels, sortByImportance } from '../trials/column'
-import { type Range, type SweepModel, TrialKind, seedCountLookup } from '../trials/model'
+import { type Column, columnTitle, shortCategoryLabels } from '../trials/column'
+import { setBrushes } from '../trials/hooks'
+import { memoize } from '../trials/memoize'
+import { type SweepModel } from '../trials/model'
+import { TrialKind } from '../trials/trials'
+import { memo } from '../ui/components'
 import { Select } from '../ui/controls'
 import { formatCount, formatNumber, uniformFormatter } from '../ui/format'
 import { useUrlParam } from '../ui/url'
@@ -18,12 +30,13 @@ import { useUrlParam } from '../ui/url'
 interface Bins {
   texts: string[]
   binByRow: Int8Array // the bin of each trial; -1 for those without a value
-  range(i: number): Range
+  range(i: number): ValueRange | null
 }
 
-const axisBinsOf = memoizePerColumn((column: Column, rows: number): Bins => {
+const axisBinsOf = memoize((column: Column): Bins => {
+  const rows = column.values.length
   const binByRow = new Int8Array(rows)
-  const values = distinctValuesIfDiscrete(column, rows)
+  const values = distinctValuesIfDiscrete(column)
   if (values) {
     for (let r = 0; r < rows; r++) binByRow[r] = values.indexOf(column.values[r]!)
     return {
@@ -32,7 +45,7 @@ const axisBinsOf = memoizePerColumn((column: Column, rows: number): Bins => {
       range: (i) => ({ low: values[i]!, high: values[i]! }),
     }
   }
-  const s: Scale = chooseScale(column, rows)
+  const s: Scale = chooseScale(column)
   const n = 12
   const edge = (i: number) => s.value(i / n)
   // The first bin of a logarithmic axis may have a baseline of 0.
@@ -44,7 +57,7 @@ const axisBinsOf = memoizePerColumn((column: Column, rows: number): Bins => {
   return {
     texts: Array.from({ length: n }, (_, i) => shortCategoryLabels(column)?.[edge(i)] ?? formatNumber(middle(i), 2)),
     binByRow,
-    range: (i) => ({ low: edge(i), high: edge(i + 1) }),
+    range: (i) => valueRangeBetween(s, i / n, (i + 1) / n),
   }
 })
 
@@ -82,119 +95,103 @@ function drawRunningMark(pen: Pen, x: number, y: number, w: number, h: number, i
 }
 
 const isPartiallyTrained = (model: SweepModel, row: number): boolean =>
-  model.kinds[row] === TrialKind.stopped || model.kinds[row] === TrialKind.short
+  !model.comparesAtCommonStep && (model.kinds[row] === TrialKind.stopped || model.kinds[row] === TrialKind.short)
 
 interface Cell {
   count: number
   weight: number // of the trials: those of one configuration weigh as much as the single one of another
   diverged: number // trials that diverged
   running: number
+  partial: number // trials that trained for less long
   sum: number
   best: number
 }
 
-export function HeatMap({
-  model,
-  importanceOrder,
-  wide,
-}: {
-  model: SweepModel
-  importanceOrder: string[]
-  wide: boolean
-}) {
-  const order = sortByImportance(model.axisParameters, importanceOrder)
+export const HeatMap = memo(function HeatMap({ model, wide }: { model: SweepModel; wide: boolean }) {
+  const order = model.byImportance(model.axisParameters)
   const [xName, setX] = useUrlParam('hx', order[0]?.name ?? '')
   const [yName, setY] = useUrlParam('hy', order[1]?.name ?? '')
   // The best of several seeds is luck.
-  const [show, setShow] = useUrlParam('hv', model.parameters.some((p) => p.label === 'seed') ? 'mean' : 'best')
+  const [show, setShow] = useUrlParam('hv', model.averagedParameters.length > 0 ? 'mean' : 'best')
   const x = model.byName.get(xName) ?? order[0]
   const y = model.byName.get(yName) ?? order[1]
   const drawn = useRef<{ frame: PlotArea; bx: Bins; by: Bins; cells: Cell[] } | null>(null)
   const pointer = useRef(-1)
 
-  const paint = useMemo(
-    () => (pen: Pen, width: number, height: number) => {
-      if (!x || !y) return
-      const [bx, by] = [axisBinsOf(model, x), axisBinsOf(model, y)]
-      const [nx, ny] = [bx.texts.length, by.texts.length]
-      const cells: Cell[] = Array.from({ length: nx * ny }, () => ({
-        count: 0,
-        weight: 0,
-        diverged: 0,
-        running: 0,
-        sum: 0,
-        best: NaN,
-      }))
-      const v = model.best.values
-      const { ineligible, kinds } = model
-      const isRunning = (r: number) => kinds[r] === TrialKind.running
-      const isCounted = (r: number) =>
-        !ineligible[r] &&
-        !isRunning(r) &&
-        (!isPartiallyTrained(model, r) || model.comparesAtCommonStep) &&
-        v[r]! - v[r]! === 0
-      const seeds = seedCountLookup(model, isCounted)
-      for (const r of model.shown) {
-        const i = bx.binByRow[r]!
-        const j = by.binByRow[r]!
-        if (i < 0 || j < 0) continue
-        const f = cells[j * nx + i]!
-        if (kinds[r] === TrialKind.diverged) f.diverged++
-        if (isRunning(r)) f.running++
-        if (!isCounted(r)) continue
-        const weight = 1 / seeds(r)
-        f.count++
-        f.weight += weight
-        f.sum += v[r]! * weight
-        if (!(model.maximize ? f.best >= v[r]! : f.best <= v[r]!)) f.best = v[r]!
+  const paint = (pen: Pen, width: number, height: number) => {
+    if (!x || !y) return
+    const [bx, by] = [axisBinsOf(x), axisBinsOf(y)]
+    const [nx, ny] = [bx.texts.length, by.texts.length]
+    const cells: Cell[] = Array.from({ length: nx * ny }, () => ({
+      count: 0,
+      weight: 0,
+      diverged: 0,
+      running: 0,
+      partial: 0,
+      sum: 0,
+      best: NaN,
+    }))
+    const v = model.best.values
+    const { kinds } = model
+    const splitsSeeds = x.role === 'average' || y.role === 'average'
+    for (const r of model.shown) {
+      const i = bx.binByRow[r]!
+      const j = by.binByRow[r]!
+      if (i < 0 || j < 0) continue
+      const f = cells[j * nx + i]!
+      if (kinds[r] === TrialKind.diverged) f.diverged++
+      if (kinds[r] === TrialKind.running) f.running++
+      if (isPartiallyTrained(model, r)) f.partial++
+      if (!model.hasFullResult(r)) continue
+      const { mean, count } = splitsSeeds ? { mean: v[r]!, count: 1 } : model.meanOverSeeds(r)
+      f.count++
+      f.weight += 1 / count
+      f.sum += mean / count
+      if (!(model.maximize ? f.best >= mean : f.best <= mean)) f.best = mean
+    }
+    const frame = drawAxes(
+      pen,
+      width,
+      height,
+      categoryScale(bx.texts),
+      categoryScale(by.texts),
+      columnTitle(x),
+      columnTitle(y),
+    )
+    drawn.current = { frame, bx, by, cells }
+    const value = (cell: Cell) =>
+      show === 'trials' ? cell.count : show === 'mean' ? cell.sum / cell.weight : cell.best
+    const most = Math.max(...cells.map((f) => f.count))
+    const ramp = colorRampOf(model)
+    const factor = show === 'trials' ? 1 : (model.best.factor ?? 1)
+    const format = uniformFormatter(
+      cells.filter((f) => f.count).map((f) => value(f) * factor),
+      3,
+    )
+    const [w, h] = [frame.w / nx, frame.h / ny]
+    const cornerOf = (k: number) => [frame.x + (k % nx) * w, frame.y + frame.h - (Math.floor(k / nx) + 1) * h] as const
+    cells.forEach((f, k) => {
+      const [left, low] = cornerOf(k)
+      pen.textAlign = 'center'
+      pen.textBaseline = 'middle'
+      if (f.count === 0) {
+        if (f.diverged > 0) drawDivergedCell(pen, left + 0.5, low + 0.5, w - 1, h - 1)
+        return
       }
-      const frame = drawAxes(
-        pen,
-        width,
-        height,
-        categoryScale(bx.texts),
-        categoryScale(by.texts),
-        columnTitle(x),
-        columnTitle(y),
-      )
-      drawn.current = { frame, bx, by, cells }
-      const value = (cell: Cell) =>
-        show === 'trials' ? cell.count : show === 'mean' ? cell.sum / cell.weight : cell.best
-      const most = Math.max(...cells.map((f) => f.count))
-      const ramp = model.colorRampOf()
-      const factor = show === 'trials' ? 1 : (model.best.factor ?? 1)
-      const format = uniformFormatter(
-        cells.filter((f) => f.count).map((f) => value(f) * factor),
-        undefined,
-        3,
-      )
-      const [w, h] = [frame.w / nx, frame.h / ny]
-      const cornerOf = (k: number) =>
-        [frame.x + (k % nx) * w, frame.y + frame.h - (Math.floor(k / nx) + 1) * h] as const
-      cells.forEach((f, k) => {
-        const [left, low] = cornerOf(k)
-        pen.textAlign = 'center'
-        pen.textBaseline = 'middle'
-        if (f.count === 0) {
-          if (f.diverged > 0) drawDivergedCell(pen, left + 0.5, low + 0.5, w - 1, h - 1)
-          return
-        }
-        const color = rampColorAt(show === 'trials' ? f.count / most : ramp.at(value(f)))
-        pen.fillStyle = cssColor(color)
-        pen.fillRect(left + 0.5, low + 0.5, w - 1, h - 1)
-        const text = show === 'trials' ? String(f.count) : format(value(f) * factor)
-        if (text.length * characterWidth < w - 4 && h > 14) {
-          pen.fillStyle = contrastingTextColor(color)
-          pen.fillText(text, left + w / 2, low + h / 2)
-        }
-      })
-      cells.forEach((f, k) => {
-        const [left, low] = cornerOf(k)
-        if (f.running > 0) drawRunningMark(pen, left + 2, low + 2, w - 4, h - 4, f.count + f.diverged === 0)
-      })
-    },
-    [model, x, y, show],
-  )
+      const color = rampColorAt(show === 'trials' ? f.count / most : ramp.at(value(f)))
+      pen.fillStyle = cssColor(color)
+      pen.fillRect(left + 0.5, low + 0.5, w - 1, h - 1)
+      const text = show === 'trials' ? String(f.count) : format(value(f) * factor)
+      if (text.length * characterWidth < w - 4 && h > 14) {
+        pen.fillStyle = contrastingTextColor(color)
+        pen.fillText(text, left + w / 2, low + h / 2)
+      }
+    })
+    cells.forEach((f, k) => {
+      const [left, low] = cornerOf(k)
+      if (f.running > 0) drawRunningMark(pen, left + 2, low + 2, w - 4, h - 4, f.count + f.diverged === 0)
+    })
+  }
 
   const cellIndexAt = (px: number, py: number): number => {
     const d = drawn.current
@@ -205,11 +202,10 @@ export function HeatMap({
   }
 
   if (!x || !y) return null
-  const early = model.comparesAtCommonStep
-    ? 0
-    : model.shown.reduce((n, r) => n + Number(isPartiallyTrained(model, r)), 0)
+  const early = model.shown.reduce((n, r) => n + Number(isPartiallyTrained(model, r)), 0)
+  const earlyText = model.budget ? 'with a smaller budget' : 'stopped early'
   const running = model.shown.reduce((n, r) => n + Number(model.kinds[r] === TrialKind.running), 0)
-  const { beyond, from: palest } = model.colorRampOf()
+  const { beyond, from: palest } = colorRampOf(model)
   const names = model.parameters.map((p): [string, string] => [p.name, columnTitle(p)])
   return (
     <Figure
@@ -239,10 +235,11 @@ export function HeatMap({
             formatTooltipLine(columnTitle(y), d.by.texts[j]!),
             f.count
               ? `${formatCount(f.count, 'trial')}: best ${formatResult(f.best)}, mean ${formatResult(f.sum / f.weight)}`
-              : f.diverged || f.running
+              : f.diverged || f.running || f.partial
                 ? ''
-                : 'no trial',
+                : 'no result',
             f.diverged ? `${formatCount(f.diverged, 'trial')} diverged` : '',
+            f.partial ? `${formatCount(f.partial, 'trial')} ${earlyText}` : '',
             f.running ? `${formatCount(f.running, 'trial')} running` : '',
           ].filter(Boolean),
         )
@@ -257,8 +254,10 @@ export function HeatMap({
         const k = cellIndexAt(px, py)
         const d = drawn.current
         if (k < 0 || !d) return
-        model.setBrush(x.name, d.bx.range(k % d.bx.texts.length))
-        model.setBrush(y.name, d.by.range(Math.floor(k / d.bx.texts.length)))
+        setBrushes(model, [
+          [x, d.bx.range(k % d.bx.texts.length)],
+          [y, d.by.range(Math.floor(k / d.bx.texts.length))],
+        ])
       }}
       controls={
         <>
@@ -267,7 +266,7 @@ export function HeatMap({
           <Select label="show" value={show} options={['best', 'mean', 'trials']} onChange={setShow} />
         </>
       }
-      note={`Click a cell to filter.${running > 0 ? ` Dashed: ${formatCount(running, 'running trial')}, not counted yet.` : ''}${show !== 'trials' && beyond ? ` Cells ${model.maximize ? 'below' : 'above'} ${model.format(model.best, palest)} have the same color.` : ''}${early > 0 ? ` Excluded: ${formatCount(early, 'trial')} ${model.budget ? 'with a smaller budget' : 'stopped early'}.` : ''}${show !== 'trials' && model.violationsColumn?.texts?.some(Boolean) ? ' Infeasible trials are excluded.' : ''}`}
+      note={`Click a cell to filter.${running > 0 ? ` Dashed: ${formatCount(running, 'running trial')}, not counted yet.` : ''}${show !== 'trials' && beyond ? ` Cells ${model.maximize ? 'below' : 'above'} ${model.format(model.best, palest)} have the same color.` : ''}${early > 0 ? ` Excluded: ${formatCount(early, 'trial')} ${earlyText}.` : ''}${show !== 'trials' && model.optionalColumn('breaks')?.texts?.some(Boolean) ? ' Infeasible trials are excluded.' : ''}`}
     />
   )
-}
+})

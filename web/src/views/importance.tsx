@@ -1,44 +1,10 @@
 // Which parameters matter: each one's share of the objective's variance, with its interval.
 
-import { useState } from 'preact/hooks'
-import { queryString, sweepApiPath } from '../api/paths'
-import { RefusedError, getJsonWhenOnline } from '../api/requests'
 import { type Importances } from '../api/results'
-import { type SweepDetails } from '../api/sweeps'
-import { useThrottledRequest } from '../api/throttle'
 import { formatCount, shortestUniqueNames } from '../ui/format'
 import { TextWithCode } from '../ui/textwithcode'
 
 const maxBars = 10
-
-type SkipLoading = null
-
-// useImportances loads the importances among the trials that match a filter, and again when reloadKey changes. A null
-// filter loads nothing.
-export function useImportances(
-  sweep: SweepDetails,
-  where: string | SkipLoading,
-  reloadKey: string,
-): Importances | null {
-  const [importances, setImportances] = useState<Importances | null>(null)
-  useThrottledRequest(
-    async () => {
-      if (!sweep.metric || !sweep.goal || where === null) return setImportances(null)
-      // If the coordinator does not respond, the previous estimate stays.
-      setImportances(
-        await getJsonWhenOnline<Importances>(sweepApiPath(sweep.id) + '/importance' + queryString({ where })).catch(
-          (e: Error) => {
-            if (e instanceof RefusedError) return null
-            throw e
-          },
-        ),
-      )
-    },
-    [reloadKey, where, sweep.metric],
-    2000,
-  )
-  return importances
-}
 
 const formatPercent = (share: number): string => `${Math.round(100 * share)}%`
 
@@ -48,7 +14,7 @@ export function ImportanceChart({
   importances,
   unclear = [],
 }: {
-  importances: Importances | null
+  importances: Importances | undefined
   unclear?: string[]
 }) {
   if (!importances || importances.parameters.length < 2) return null

@@ -1,6 +1,6 @@
 // A small figure for each metric: of one trial, of a few trials that are compared, or of the best trials of a sweep.
 
-import { useMemo, useRef, useState } from 'preact/hooks'
+import { useRef, useState } from 'preact/hooks'
 import { trialLabel } from '../api/paths'
 import { useThrottledRequest } from '../api/throttle'
 import { type PlotArea, drawAxes, drawClippedCurvesNote } from '../draw/axes'
@@ -9,12 +9,12 @@ import { Figure } from '../draw/figure'
 import { isHighlighted, mustFitInAxes, rowColorLookup } from '../draw/paint'
 import { type Pen } from '../draw/pen'
 import { type Scale, finiteExtent, linearScale, logScale, zoomToGoodRanges } from '../draw/scale'
+import { shadesOf } from '../draw/shade'
 import { drawTooltip, truncateMiddle } from '../draw/text'
-import { sortMetricsByRelevance } from '../trials/column'
 import { type Curve, exponentialMovingAverage, interpolateAt, loadDisplayScaledCurves } from '../trials/curvedata'
 import { labelOf, stepName } from '../trials/labels'
 import { type SweepModel } from '../trials/model'
-import { useRerenderOnChange } from '../ui/components'
+import { memo } from '../ui/components'
 import { SmoothingSlider, XAxisSelect, formatXValue } from '../ui/controls'
 import { formatCount, formatNumber, formatWithCommas } from '../ui/format'
 import { useUrlParam } from '../ui/url'
@@ -23,7 +23,7 @@ const maxTrials = 100 // trials of a sweep, the best first: more curves could no
 
 interface MetricChartsProps {
   sweep: string
-  metrics: string[]
+  metrics: string[] // the most relevant first
   indices: number[]
   reloadKey: unknown
   initialCount: number // how many metrics are shown until the user asks for all
@@ -36,21 +36,12 @@ export const trialColorLookupIfFew =
   (trialNumber: number): string | undefined =>
     trialNumbers.length <= colors.series.length ? colors.series[trialNumbers.indexOf(trialNumber)] : undefined
 
-export function MetricCharts({
-  metrics,
-  initialCount,
-  objective,
-  model,
-  ...p
-}: MetricChartsProps & { objective?: string | undefined; model?: SweepModel }) {
+export function MetricCharts({ metrics, initialCount, model, ...p }: MetricChartsProps & { model?: SweepModel }) {
   const [part, setPart] = useUrlParam('metrics', '')
   const [smoothing, setSmoothing] = useUrlParam('smooth', '0')
   const [axis, setAxis] = useUrlParam('x', 'step')
   const [all, setAll] = useState(false)
-  const found = sortMetricsByRelevance(
-    metrics.filter((m) => m !== 'epoch'),
-    objective,
-  ).filter((m) => m.toLowerCase().includes(part.toLowerCase()))
+  const found = metrics.filter((m) => m !== 'epoch' && m.toLowerCase().includes(part.toLowerCase()))
   const shown = all ? found : found.slice(0, initialCount)
   if (metrics.length === 0) return null
   return (
@@ -97,21 +88,22 @@ export function MetricCharts({
 }
 
 // SweepMetrics shows the metrics of the best trials that pass the filter.
-export function SweepMetrics({ model, metrics }: { model: SweepModel; metrics: string[] }) {
-  useRerenderOnChange(model, ['data', 'filter'])
+export const SweepMetrics = memo(function SweepMetrics({ model }: { model: SweepModel }) {
+  // A larger budget may add values.
+  const metrics = model.metrics.filter((m) => m.kind !== 'score' || model.budget).map((m) => m.label)
+  if (metrics.every((m) => m === 'epoch' || m === model.result.label)) return null
   const indices = Array.from(model.sortedRows().subarray(0, maxTrials), (row) => model.trialNumber(row))
   return (
     <MetricCharts
       sweep={model.sweep}
       metrics={metrics.filter((m) => m !== model.objective)}
       indices={indices}
-      reloadKey={model.dataVersion}
+      reloadKey={model.data}
       initialCount={innerWidth < 600 ? 3 : 6}
-      objective={model.objective}
       model={model}
     />
   )
-}
+})
 
 // SystemUsageCharts shows what a trial used of its machine, over the seconds since its start.
 export function SystemUsageCharts({
@@ -160,24 +152,23 @@ function MetricChart({
   const pointer = useRef(-1)
   const trialsWithMetric = model?.trialsOfSweepsWithMetric(metric, indices) ?? indices
   useThrottledRequest(
-    () =>
-      trialsWithMetric.length
-        ? loadDisplayScaledCurves(sweep, metric, trialsWithMetric, systemMetric ? 'step' : axis).then(set)
-        : Promise.resolve(),
+    () => loadDisplayScaledCurves(sweep, metric, trialsWithMetric, systemMetric ? 'step' : axis).then(set),
     [sweep, metric, axis, trialsWithMetric.join(), reloadKey],
     model ? 500 : 50,
     model ? 'all' : 'points',
   )
-  const curves = useMemo(() => (loaded ?? []).map((c) => exponentialMovingAverage(c, smoothing)), [loaded, smoothing])
+  const curves = (loaded ?? [])
+    .filter((c) => indices.includes(c.index))
+    .map((c) => exponentialMovingAverage(c, smoothing))
   const steps = stepName(metric)
   const shade = (curve: Curve) =>
     model
-      ? model.shade[model.rowOfTrial(curve.index)]! + 2 * Number(isHighlighted(model, model.rowOfTrial(curve.index)))
+      ? shadesOf(model)[model.rowOfTrial(curve.index)]! +
+        2 * Number(isHighlighted(model, model.rowOfTrial(curve.index)))
       : 0
-  const rowColor = useMemo(() => model && rowColorLookup(model), [model, model?.version, model?.color, colors])
   const color = (curve: Curve) =>
-    rowColor
-      ? rowColor(model!.rowOfTrial(curve.index))
+    model
+      ? rowColorLookup(model)(model.rowOfTrial(curve.index))
       : curve.index === hoveredTrial
         ? colors.accent
         : (trialColorLookupIfFew(indices)(curve.index) ?? colors.quiet)
@@ -199,55 +190,56 @@ function MetricChart({
     if (curve.x.length === 1)
       pen.fillRect(frame.x + frame.w * x.at(curve.x[0]!) - 2, frame.y + frame.h * (1 - y.at(curve.y[0]!)) - 2, 4, 4)
   }
-  const draw = useMemo(
-    () => (pen: Pen, width: number, height: number) => {
-      drawn.current = null
-      if (curves.length === 0) {
-        pen.fillStyle = colors.quiet
-        pen.textAlign = 'center'
-        return pen.fillText(loaded ? 'No values yet.' : 'Loading…', width / 2, height / 2)
-      }
-      const [xs, ys] = [
-        curves.flatMap((c) => [c.x[0] ?? 0, c.x[c.x.length - 1] ?? 1]),
-        curves.flatMap((c) => finiteExtent(c.y)),
-      ]
-      const good =
-        model && curves.length >= 8 ? curves.filter((c) => mustFitInAxes(model, model.rowOfTrial(c.index))) : []
-      const [low, high] = zoomToGoodRanges(
-        finiteExtent(systemMetric ? [0, ...ys] : ys),
-        good.map((c) => [c.low, c.high]),
+  const draw = (pen: Pen, width: number, height: number) => {
+    drawn.current = null
+    if (curves.length === 0) {
+      pen.fillStyle = colors.quiet
+      pen.textAlign = 'center'
+      return pen.fillText(
+        model?.shownCount === 0 ? 'No trial matches.' : loaded ? 'No values yet.' : 'Loading…',
+        width / 2,
+        height / 2,
       )
-      const x = linearScale(Math.min(...xs), Math.max(...xs))
-      const y =
-        !systemMetric && low > 0 && high / low > 100
-          ? logScale(low, high)
-          : linearScale(low - (high - low) * 0.04, high + (high - low) * 0.04)
-      const d = (drawn.current = {
-        frame: drawAxes(
-          pen,
-          width,
-          height,
-          x,
-          y,
-          axis === 'time' ? 'seconds' : axis === 'step' ? steps : labelOf(axis),
-          systemMetric?.unit ?? '',
-        ),
+    }
+    const [xs, ys] = [
+      curves.flatMap((c) => [c.x[0] ?? 0, c.x[c.x.length - 1] ?? 1]),
+      curves.flatMap((c) => finiteExtent(c.y)),
+    ]
+    const good =
+      model && curves.length >= 8 ? curves.filter((c) => mustFitInAxes(model, model.rowOfTrial(c.index))) : []
+    const [low, high] = zoomToGoodRanges(
+      finiteExtent(systemMetric ? [0, ...ys] : ys),
+      good.map((c) => [c.low, c.high]),
+    )
+    const x = linearScale(Math.min(...xs), Math.max(...xs))
+    const y =
+      !systemMetric && low > 0 && high / low > 100
+        ? logScale(low, high)
+        : linearScale(low - (high - low) * 0.04, high + (high - low) * 0.04)
+    const d = (drawn.current = {
+      frame: drawAxes(
+        pen,
+        width,
+        height,
         x,
         y,
-      })
-      const zOrder = (curve: Curve) => (curve.index === hoveredTrial ? Infinity : shade(curve))
-      pen.save()
-      pen.beginPath()
-      pen.rect(d.frame.x - 4, d.frame.y - 2, d.frame.w + 8, d.frame.h + 4)
-      pen.clip()
-      // The best curves are drawn above the others.
-      for (const c of [...curves].sort((a, b) => zOrder(a) - zOrder(b)))
-        drawCurve(pen, d, c, color(c), c.index === hoveredTrial ? 2.4 : 1.6)
-      pen.restore()
-      drawClippedCurvesNote(pen, d.frame, curves.filter((c) => c.low < low || c.high > high).length)
-    },
-    [curves, rowColor, indices.join(), hoveredTrial, steps],
-  )
+        axis === 'time' ? 'seconds' : axis === 'step' ? steps : labelOf(axis),
+        systemMetric?.unit ?? '',
+      ),
+      x,
+      y,
+    })
+    const zOrder = (curve: Curve) => (curve.index === hoveredTrial ? Infinity : shade(curve))
+    pen.save()
+    pen.beginPath()
+    pen.rect(d.frame.x - 4, d.frame.y - 2, d.frame.w + 8, d.frame.h + 4)
+    pen.clip()
+    // The best curves are drawn above the others.
+    for (const c of [...curves].sort((a, b) => zOrder(a) - zOrder(b)))
+      drawCurve(pen, d, c, color(c), c.index === hoveredTrial ? 2.4 : 1.6)
+    pen.restore()
+    drawClippedCurvesNote(pen, d.frame, curves.filter((c) => c.low < low || c.high > high).length)
+  }
   // A final score is no curve, and the table has it.
   if (model && loaded?.length && loaded.every((c) => c.all <= 1)) return null
   return (
@@ -257,14 +249,13 @@ function MetricChart({
       note={systemMetric?.about}
       label={`${metric} over ${axis === 'step' ? `the ${steps}s` : axis}${model ? ` of ${formatCount(curves.length, 'trial')}` : ''}`}
       height={model?.rows === 1 ? 260 : 170}
-      // No changes: after a filter, new curves are loaded, which draws the figure again.
-      {...(model && { model, changes: [] })}
+      model={model}
       draw={draw}
       drawOverlay={(pen, width) => {
         const d = drawn.current
         if (!d || curves.length === 0) return
-        const hovered = model && curves.find((c) => model.rowOfTrial(c.index) === model.hover)
-        for (const c of model ? curves.filter((c) => c === hovered || model.selected.has(c.index)) : [])
+        const hovered = model && curves.find((c) => model.rowOfTrial(c.index) === model.selection.hover)
+        for (const c of model ? curves.filter((c) => c === hovered || model.selection.trials.has(c.index)) : [])
           drawCurve(pen, d, c, colors.accent, 2.2)
         if (pointer.current < d.frame.x || (model && !hovered)) return
         const step = d.x.value((pointer.current - d.frame.x) / d.frame.w)
@@ -298,14 +289,10 @@ function MetricChart({
         let [nearest, distance] = [-1, 20]
         for (const c of curves)
           if (distanceTo(c) < distance) [nearest, distance] = [model.rowOfTrial(c.index), distanceTo(c)]
-        model.setHover(nearest)
+        model.selection.setHover(nearest)
       }}
       onLeave={() => {
         pointer.current = -1
-        model?.setHover(-1)
-      }}
-      onClick={() => {
-        if (model && model.hover >= 0) model.toggleSelection(model.hover)
       }}
     />
   )

@@ -1,23 +1,22 @@
 // Parallel coordinates: an axis for each parameter and each objective, and a line for each trial. Dragging along an
 // axis filters the trials whose lines cross the axis there.
 
-import { useMemo, useRef } from 'preact/hooks'
+import { useRef } from 'preact/hooks'
 import { trialLabel } from '../api/paths'
 import { colors } from '../draw/colors'
 import { DensityGrid, packTrialCountAndShade, renderDensityLayers } from '../draw/density'
 import { type Drag, Figure } from '../draw/figure'
 import { rowColorLookup, sortBackToFront, splitIntoColorLayers } from '../draw/paint'
 import { type Pen } from '../draw/pen'
-import {
-  type AxisPositions,
-  finiteExtent,
-  jitteredAxisPositionsOf,
-  memoizePerColumn,
-  valueRangeBetween,
-} from '../draw/scale'
+import { type AxisPositions, finiteExtent, jitteredAxisPositionsOf, valueRangeBetween } from '../draw/scale'
+import { shadesOf } from '../draw/shade'
 import { characterWidth, cssFont, drawTooltip, formatTooltipLine, truncateMiddle, truncateStart } from '../draw/text'
-import { type Column, columnTitle, sortByImportance } from '../trials/column'
+import { type Brush, brushTest } from '../trials/brush'
+import { type Column, columnTitle } from '../trials/column'
+import { setBrushes } from '../trials/hooks'
+import { memoize } from '../trials/memoize'
 import { type SweepModel } from '../trials/model'
+import { memo } from '../ui/components'
 import { formatCount, formatWithCommas } from '../ui/format'
 
 // An axis is a band, and the names of its values are inside. Lines end at its left edge and continue at its right edge,
@@ -42,43 +41,34 @@ const axisFractionToY = (axisFraction: number): number => top + bandHeight * (1 
 const yToAxisFraction = (pixelY: number): number => 1 - (pixelY - top) / bandHeight
 const axisFractionOfRow = (axis: Axis, row: number): number =>
   Number.isFinite(axis.at[row]) ? axis.at[row]! : missing.at
-const hasMissingValues = memoizePerColumn(
-  (c, _rows, m): boolean => !jitteredAxisPositionsOf(m, c).at.every(Number.isFinite),
-)
+const hasMissingValues = memoize((c: Column): boolean => !jitteredAxisPositionsOf(c).at.every(Number.isFinite))
 
 // constantValueOf is the value of a column that has no other, such as an option that an extension added.
-const constantValueOf = memoizePerColumn((c, rows): number | undefined => {
-  const [low, high] = finiteExtent(c.values, rows)
+const constantValueOf = memoize((c: Column): number | undefined => {
+  const [low, high] = finiteExtent(c.values)
   return low === high && !c.texts ? low : undefined
 })
 
-// axisParametersWithoutSeeds omits seeds, which explain nothing.
-export const axisParametersWithoutSeeds = (model: SweepModel): Column[] =>
-  model.axisParameters.filter((c) => !model.averagedParameters.includes(c))
-
-export function ParallelCoordinates({ model, importanceOrder }: { model: SweepModel; importanceOrder: string[] }) {
+export const ParallelCoordinates = memo(function ParallelCoordinates({ model }: { model: SweepModel }) {
   const shown = useRef<Axis[]>([])
 
-  const maxParameterAxes = () => Math.max(1, maxAxesForScreen() - model.objectives.length)
+  const parameters = model.byImportance(model.axisParameters).filter((c) => c.role !== 'average') // seeds explain nothing
+  const maxParameterAxes = Math.max(1, maxAxesForScreen() - model.objectives.length)
   // The most important parameter is beside the objective, where its effect can be seen.
-  const shownColumns = () => [
-    ...sortByImportance(axisParametersWithoutSeeds(model), importanceOrder).slice(0, maxParameterAxes()).reverse(),
-    ...model.objectives,
-  ]
+  const columns = [...parameters.slice(0, maxParameterAxes).reverse(), ...model.objectives]
 
   const layOutAxes = (width: number): Axis[] => {
-    const columns = shownColumns()
     // The maximum length of a value's name. At most half of the width is for names.
     const letters = Math.max(4, Math.floor(width / columns.length / 2 / characterWidth))
     const list = columns.map((column) => {
-      const place = jitteredAxisPositionsOf(model, column)
-      const only = constantValueOf(model, column)
+      const place = jitteredAxisPositionsOf(column)
+      const only = constantValueOf(column)
       const marks =
         only === undefined
           ? place.scale.ticks(Math.floor(bandHeight / 28))
           : [{ at: place.scale.at(only), text: model.format(column, only) }]
       const ticks = marks.map((t) => ({ ...t, text: column.texts ? truncateMiddle(t.text, letters) : t.text }))
-      const incomplete = hasMissingValues(model, column)
+      const incomplete = hasMissingValues(column)
       if (incomplete) ticks.push(missing)
       return {
         ...place,
@@ -97,77 +87,73 @@ export function ParallelCoordinates({ model, importanceOrder }: { model: SweepMo
     })
   }
 
-  const paint = useMemo(
-    () => (pen: Pen, width: number) => {
-      const axes = layOutAxes(width)
-      shown.current = axes
-      const lines = model.shownCount
-      if (lines <= maxLines) {
-        const rows = sortBackToFront(model, model.shown)
-        const color = rowColorLookup(model)
-        pen.lineWidth = lines > 200 ? 1 : 1.4
-        pen.globalAlpha = lines > 400 ? 0.5 : lines > 60 ? 0.75 : 1
-        for (const row of rows) {
-          pen.strokeStyle = color(row)
-          drawTrialLine(pen, axes, row)
-        }
-        pen.globalAlpha = 1
-      } else {
-        const image = renderDensityLayers(splitIntoColorLayers(model, model.shown), (rows) =>
-          buildLineDensity(model, rows, axes, width),
-        )
-        pen.drawImage(image, 0, top, image.width * cellWidth, image.height)
+  const paint = (pen: Pen, width: number) => {
+    const axes = layOutAxes(width)
+    shown.current = axes
+    const lines = model.shownCount
+    if (lines <= maxLines) {
+      const rows = sortBackToFront(model, model.shown)
+      const color = rowColorLookup(model)
+      pen.lineWidth = lines > 200 ? 1 : 1.4
+      pen.globalAlpha = lines > 400 ? 0.5 : lines > 60 ? 0.75 : 1
+      for (const row of rows) {
+        pen.strokeStyle = color(row)
+        drawTrialLine(pen, axes, row)
       }
+      pen.globalAlpha = 1
+    } else {
+      const image = renderDensityLayers(splitIntoColorLayers(model, model.shown), (rows) =>
+        buildLineDensity(model, rows, axes, width),
+      )
+      pen.drawImage(image, 0, top, image.width * cellWidth, image.height)
+    }
+    pen.font = cssFont()
+    // Titles that do not fit beside each other alternate between two rows.
+    const maxTitleLength = (i: number, rows: number) => {
+      const outer = i === 0 || i === axes.length - 1
+      return Math.floor(((outer ? (rows + 0.6) / 2 : rows) * width) / axes.length / characterWidth) - 1
+    }
+    const staggered = axes.some((a, i) => columnTitle(a.column).length > maxTitleLength(i, 1))
+    axes.forEach((a, i) => {
+      const last = i === axes.length - 1
+      const middle = (a.x + a.end) / 2
+      pen.fillStyle = colors.faint
+      pen.globalAlpha = 0.6
+      pen.fillRect(a.x, top, a.end - a.x, bandHeight)
+      if (a.incomplete) pen.fillRect(a.x, axisFractionToY(missing.at) - missing.height / 2, a.end - a.x, missing.height)
+      pen.globalAlpha = 1
+      pen.textBaseline = 'top'
+      pen.textAlign = i === 0 ? 'left' : last ? 'right' : 'center'
+      pen.fillStyle = colors.ink
+      pen.font = cssFont(12, a.column.of !== 'parameter')
+      const titleTop = staggered ? 1 + 14 * (i % 2) : 8
+      pen.fillText(
+        truncateStart(columnTitle(a.column), maxTitleLength(i, staggered ? 2 : 1)),
+        i === 0 ? a.x : last ? a.end : middle,
+        titleTop,
+      )
       pen.font = cssFont()
-      // Titles that do not fit beside each other alternate between two rows.
-      const maxTitleLength = (i: number, rows: number) => {
-        const outer = i === 0 || i === axes.length - 1
-        return Math.floor(((outer ? (rows + 0.6) / 2 : rows) * width) / axes.length / characterWidth) - 1
-      }
-      const staggered = axes.some((a, i) => columnTitle(a.column).length > maxTitleLength(i, 1))
-      axes.forEach((a, i) => {
-        const last = i === axes.length - 1
-        const middle = (a.x + a.end) / 2
-        pen.fillStyle = colors.faint
-        pen.globalAlpha = 0.6
-        pen.fillRect(a.x, top, a.end - a.x, bandHeight)
-        if (a.incomplete)
-          pen.fillRect(a.x, axisFractionToY(missing.at) - missing.height / 2, a.end - a.x, missing.height)
+      pen.textAlign = 'center'
+      pen.textBaseline = 'middle'
+      pen.fillStyle = colors.quiet
+      for (const t of a.ticks) pen.fillText(t.text, middle, axisFractionToY(t.at))
+      const brush = model.view.shown.brushes.get(a.column)
+      if (brush) {
+        const [low, high] = brushPositions(a, brush)
+        pen.strokeStyle = colors.accent
+        pen.fillStyle = colors.accent
+        pen.globalAlpha = 0.18
+        pen.fillRect(a.x, axisFractionToY(high), a.end - a.x, axisFractionToY(low) - axisFractionToY(high))
         pen.globalAlpha = 1
-        pen.textBaseline = 'top'
-        pen.textAlign = i === 0 ? 'left' : last ? 'right' : 'center'
-        pen.fillStyle = colors.ink
-        pen.font = cssFont(12, a.column.of !== 'parameter')
-        const titleTop = staggered ? 1 + 14 * (i % 2) : 8
-        pen.fillText(
-          truncateStart(columnTitle(a.column), maxTitleLength(i, staggered ? 2 : 1)),
-          i === 0 ? a.x : last ? a.end : middle,
-          titleTop,
+        pen.strokeRect(
+          a.x + 0.5,
+          Math.round(axisFractionToY(high)) + 0.5,
+          a.end - a.x - 1,
+          Math.round(axisFractionToY(low) - axisFractionToY(high)),
         )
-        pen.font = cssFont()
-        pen.textAlign = 'center'
-        pen.textBaseline = 'middle'
-        pen.fillStyle = colors.quiet
-        for (const t of a.ticks) pen.fillText(t.text, middle, axisFractionToY(t.at))
-        const brush = model.brushes.get(a.column.name)
-        if (brush) {
-          const [low, high] = brushPositions(a, brush.low, brush.high)
-          pen.strokeStyle = colors.accent
-          pen.fillStyle = colors.accent
-          pen.globalAlpha = 0.18
-          pen.fillRect(a.x, axisFractionToY(high), a.end - a.x, axisFractionToY(low) - axisFractionToY(high))
-          pen.globalAlpha = 1
-          pen.strokeRect(
-            a.x + 0.5,
-            Math.round(axisFractionToY(high)) + 0.5,
-            a.end - a.x - 1,
-            Math.round(axisFractionToY(low) - axisFractionToY(high)),
-          )
-        }
-      })
-    },
-    [model, importanceOrder.join()],
-  )
+      }
+    })
+  }
 
   const drawTrialLine = (pen: Pen, axes: Axis[], row: number) => {
     pen.beginPath()
@@ -179,19 +165,9 @@ export function ParallelCoordinates({ model, importanceOrder }: { model: SweepMo
     pen.stroke()
   }
 
-  const drawOverlay = (pen: Pen, width: number, _height: number, drag: Drag | null) => {
+  const drawOverlay = (pen: Pen, width: number) => {
     const axes = shown.current
-    if (drag) {
-      const a = nearestAxis(drag.x0)
-      if (!a) return
-      pen.fillStyle = colors.accent
-      pen.globalAlpha = 0.25
-      pen.fillRect(a.x, drag.y0, a.end - a.x, drag.y1 - drag.y0)
-      pen.globalAlpha = 1
-      return
-    }
-    for (const row of [...[...model.selected].map((i) => model.rowOfTrial(i)), model.hover]) {
-      if (row < 0) continue
+    for (const row of model.markedRows) {
       pen.strokeStyle = colors.paper
       pen.lineWidth = 5
       drawTrialLine(pen, axes, row)
@@ -200,10 +176,10 @@ export function ParallelCoordinates({ model, importanceOrder }: { model: SweepMo
       drawTrialLine(pen, axes, row)
     }
     const last = axes[axes.length - 1]
-    if (model.hover >= 0 && last)
-      drawTooltip(pen, width, last.x, axisFractionToY(axisFractionOfRow(last, model.hover)), [
-        trialLabel(model.sweep, model.trialNumber(model.hover)),
-        formatTooltipLine(columnTitle(last.column), model.formatCell(last.column, model.hover)),
+    if (model.selection.hover >= 0 && last)
+      drawTooltip(pen, width, last.x, axisFractionToY(axisFractionOfRow(last, model.selection.hover)), [
+        trialLabel(model.sweep, model.trialNumber(model.selection.hover)),
+        formatTooltipLine(columnTitle(last.column), model.formatCell(last.column, model.selection.hover)),
       ])
   }
 
@@ -230,17 +206,17 @@ export function ParallelCoordinates({ model, importanceOrder }: { model: SweepMo
         row = r
       }
     }
-    model.setHover(row)
+    model.selection.setHover(row)
   }
 
   const onDragEnd = (d: Drag) => {
     const a = nearestAxis(d.x0)
     const belowBand = Math.min(d.y0, d.y1) > axisFractionToY(0)
     if (!a || belowBand) return
-    model.setBrush(a.column.name, valueRangeBetween(a.scale, yToAxisFraction(d.y0), yToAxisFraction(d.y1)))
+    setBrushes(model, [[a.column, valueRangeBetween(a.scale, yToAxisFraction(d.y0), yToAxisFraction(d.y1))]])
   }
 
-  const left = axisParametersWithoutSeeds(model).length - maxParameterAxes()
+  const left = parameters.length - maxParameterAxes
   return (
     <Figure
       wide
@@ -252,21 +228,19 @@ export function ParallelCoordinates({ model, importanceOrder }: { model: SweepMo
       draw={paint}
       drawOverlay={drawOverlay}
       onMove={onMove}
-      onLeave={() => model.setHover(-1)}
       onClick={(x, y) => {
         const a = nearestAxis(x)
-        if (a && x >= a.x && x <= a.end && model.brushes.has(a.column.name)) model.setBrush(a.column.name, null)
+        if (a && x >= a.x && x <= a.end && model.view.shown.brushes.has(a.column)) setBrushes(model, [[a.column, null]])
         else {
           onMove(x, y)
-          if (model.hover >= 0) model.toggleSelection(model.hover)
+          if (model.selection.hover >= 0) model.selection.toggle(model.trialNumber(model.selection.hover))
         }
       }}
+      dragBox={(d) => ({ ...d, x0: nearestAxis(d.x0)?.x ?? 0, x1: nearestAxis(d.x0)?.end ?? 0 })}
       onDragEnd={onDragEnd}
       note={
         'Drag along an axis to filter. Click the range to remove it.' +
-        (shownColumns().some((c) => hasMissingValues(model, c))
-          ? ` Trials without a value are at ${missing.text}.`
-          : '') +
+        (columns.some((c) => hasMissingValues(c)) ? ` Trials without a value are at ${missing.text}.` : '') +
         (model.shownCount > maxLines
           ? ` All ${formatWithCommas(model.shownCount)} trials are drawn. Denser areas have stronger colors.`
           : '') +
@@ -274,38 +248,36 @@ export function ParallelCoordinates({ model, importanceOrder }: { model: SweepMo
       }
     />
   )
-}
+})
 
-function brushPositions(axis: Axis, lowValue: number, highValue: number): [lowFraction: number, highFraction: number] {
-  if (axis.scale.texts) {
-    const half = 0.5 / axis.scale.texts.length
-    return [axis.scale.at(lowValue) - half, axis.scale.at(highValue) + half]
-  }
-  return [lowValue === -Infinity ? 0 : axis.scale.at(lowValue), highValue === Infinity ? 1 : axis.scale.at(highValue)]
+function brushPositions({ column, scale }: Axis, brush: Brush): [lowFraction: number, highFraction: number] {
+  if (!scale.texts)
+    return [brush.low === undefined ? 0 : scale.at(brush.low), brush.high === undefined ? 1 : scale.at(brush.high)]
+  const passing = (scale.values ?? [...scale.texts.keys()]).map(brushTest(column, brush))
+  return [passing.indexOf(true) / passing.length, (passing.lastIndexOf(true) + 1) / passing.length]
 }
 
 const levels = 83 // different heights in a density, from the top of a band to the box below it
 
 // heightLevelsByRow returns the height of each trial on an axis, as a level. Trials without a value have the last
 // level.
-const heightLevelsByRow = memoizePerColumn((c, rows, m): Int8Array => {
-  const { at } = jitteredAxisPositionsOf(m, c)
+const heightLevelsByRow = memoize((c: Column): Int8Array => {
+  const { at } = jitteredAxisPositionsOf(c)
   const bandLevels = (levels - 1) / (1 - missing.at)
-  const out = new Int8Array(rows)
-  for (let r = 0; r < rows; r++)
-    out[r] = Number.isFinite(at[r]) ? Math.round((1 - Math.min(1, Math.max(0, at[r]!))) * bandLevels) : levels - 1
-  return out
+  return new Int8Array(at.length).map((_, r) =>
+    Number.isFinite(at[r]) ? Math.round((1 - Math.min(1, Math.max(0, at[r]!))) * bandLevels) : levels - 1,
+  )
 })
 
 // buildLineDensity draws the lines of thousands of trials as a density. Between two axes, a line depends only on its
 // two levels. So trials with the same two levels are added up first, and drawn as one line.
 function buildLineDensity(model: SweepModel, rows: Int32Array, axes: Axis[], widthPx: number): DensityGrid {
   const d = new DensityGrid(Math.ceil(widthPx / cellWidth), Math.ceil(axisFractionToY(missing.at) - top))
-  const { shade } = model
+  const shade = shadesOf(model)
   const weights = new Float64Array(levels * levels)
   const scale = (d.height - 1) / (levels - 1)
   for (let i = 0; i + 1 < axes.length; i++) {
-    const [a, b] = [heightLevelsByRow(model, axes[i]!.column), heightLevelsByRow(model, axes[i + 1]!.column)]
+    const [a, b] = [heightLevelsByRow(axes[i]!.column), heightLevelsByRow(axes[i + 1]!.column)]
     weights.fill(0)
     for (const r of rows) weights[a[r]! * levels + b[r]!]! += packTrialCountAndShade(shade[r]!)
     const [x0, x1] = [Math.floor(axes[i]!.end / cellWidth), Math.floor(axes[i + 1]!.x / cellWidth)]

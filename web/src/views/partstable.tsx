@@ -10,19 +10,16 @@ import { Link } from '../ui/link'
 import { TextWithCode } from '../ui/textwithcode'
 import { initialOtherMetrics } from './othermetrics'
 
-export function PartWinnersTable({
-  sweep,
-  table,
-  metric,
-  notes = [],
-  children,
-}: {
+interface PartWinnersProps {
   sweep: string
+  title: string
   table: PartsTable
   metric: string
   notes: string[] | undefined
   children: ComponentChildren
-}) {
+}
+
+export function PartWinnersTable({ sweep, title, table, metric, notes = [], children }: PartWinnersProps) {
   const [compared, separate] = [table.compared.length > 0, table.separate.length > 0]
   const formatMean = distinguishingFormatter(table.rows.map((r) => r.mean ?? NaN))
   const formatEstimate = (value: number | null, ci: number | null) =>
@@ -32,7 +29,6 @@ export function PartWinnersTable({
   const others = [
     ...new Map(table.rows.flatMap((r) => (r.others ?? []).filter(isMeasured).map((m) => [m.metric, m.label] as const))),
   ].slice(0, initialOtherMetrics)
-  const title = compared ? 'Comparison after tuning' : 'Best configurations'
   return (
     <section class="parts">
       <h2>{title}</h2>

@@ -1,19 +1,29 @@
 // A scatter plot of any two columns, with a dot for each trial.
 
-import { useMemo, useRef } from 'preact/hooks'
+import { useRef } from 'preact/hooks'
 import { isMultiSweep, trialLabel } from '../api/paths'
-import { type Configuration } from '../api/results'
+import { type Standing } from '../api/results'
 import { type PlotArea, drawAxes } from '../draw/axes'
 import { colors } from '../draw/colors'
 import { DensityGrid, renderDensityLayers } from '../draw/density'
 import { type Drag, Figure } from '../draw/figure'
-import { drawBaseline, drawTrialMarker, rowColorLookup, sortBackToFront, splitIntoColorLayers } from '../draw/paint'
+import {
+  drawBaseline,
+  drawSelectionRing,
+  drawTrialMarker,
+  rowColorLookup,
+  sortBackToFront,
+  splitIntoColorLayers,
+} from '../draw/paint'
 import { type Pen } from '../draw/pen'
 import { type AxisPositions, jitteredAxisPositionsOf, valueRangeBetween } from '../draw/scale'
+import { shadesOf } from '../draw/shade'
 import { drawTooltip, formatTooltipLine } from '../draw/text'
 import { type Column, columnTitle } from '../trials/column'
-import { labelOf } from '../trials/labels'
-import { type SweepModel, TrialKind } from '../trials/model'
+import { setBrushes } from '../trials/hooks'
+import { type SweepModel } from '../trials/model'
+import { TrialKind } from '../trials/trials'
+import { memo } from '../ui/components'
 import { Select } from '../ui/controls'
 import { formatCount, formatWithCommas } from '../ui/format'
 import { useUrlParam } from '../ui/url'
@@ -31,7 +41,7 @@ function drawBestSoFar(pen: Pen, model: SweepModel, area: PlotArea, x: AxisPosit
   for (const r of model.shown) {
     last = r
     if (
-      model.ineligible[r] ||
+      !model.eligible[r] ||
       v[r]! - v[r]! !== 0 ||
       (best >= 0 && (model.maximize ? v[r]! <= v[best]! : v[r]! >= v[best]!))
     )
@@ -46,35 +56,23 @@ function drawBestSoFar(pen: Pen, model: SweepModel, area: PlotArea, x: AxisPosit
 // drawParetoFronts draws the summary's Pareto fronts through the means of their configurations, with steps: nothing
 // between two of them is known to be reached. With more than two goals, the line is the outline of the front in these
 // two.
-function drawParetoFronts(
-  pen: Pen,
-  model: SweepModel,
-  area: PlotArea,
-  x: Column,
-  y: Column,
-  xPositions: AxisPositions,
-  yPositions: AxisPositions,
-): void {
-  // The summary has the units of the labels.
-  const mean = (column: Column, configuration: Configuration) =>
-    (configuration.goals?.[column.label] ?? NaN) / (column.factor ?? 1)
-  const cost = (column: Column, configuration: Configuration) =>
-    column.goal === 'maximize' ? -mean(column, configuration) : mean(column, configuration)
+function drawParetoFronts(pen: Pen, model: SweepModel, area: PlotArea, x: Column, y: Column): void {
+  const [xScale, yScale] = [jitteredAxisPositionsOf(x).scale, jitteredAxisPositionsOf(y).scale]
+  const mean = (column: Column, s: Standing) => s.goals?.[column.label] ?? NaN
+  const cost = (column: Column, s: Standing) => (column.goal === 'maximize' ? -mean(column, s) : mean(column, s))
+  const fronts = model.leaders.filter((s) => s.front)
   pen.strokeStyle = colors.accent
   pen.lineWidth = 1.5
-  for (const configurations of model.fronts) {
+  for (const part of new Set(fronts.map((s) => s.part))) {
     let least = Infinity
     let before = NaN // the height of the previous one
     pen.beginPath()
-    for (const s of configurations
-      .filter((s) => Number.isFinite(cost(x, s) + cost(y, s)))
+    for (const s of fronts
+      .filter((s) => s.part === part && Number.isFinite(cost(x, s) + cost(y, s)))
       .sort((a, b) => cost(x, a) - cost(x, b) || cost(y, a) - cost(y, b))) {
       if (cost(y, s) >= least) continue
       least = cost(y, s)
-      const [across, up] = [
-        area.x + area.w * xPositions.scale.at(mean(x, s)),
-        area.y + area.h * (1 - yPositions.scale.at(mean(y, s))),
-      ]
+      const [across, up] = [area.x + area.w * xScale.at(mean(x, s)), area.y + area.h * (1 - yScale.at(mean(y, s)))]
       if (before === before) pen.lineTo(across, before)
       pen.lineTo(across, (before = up))
     }
@@ -85,30 +83,18 @@ function drawParetoFronts(
 // markerFractionFromTop is the position of a trial from the top, from 0 to 1. A trial that failed, or diverged before
 // it had a value, is at the lower edge.
 const markerFractionFromTop = (trialKind: number, fractionFromBottom: number): number =>
-  trialKind === TrialKind.failed || (trialKind === TrialKind.diverged && fractionFromBottom !== fractionFromBottom)
+  trialKind === TrialKind.failed || (trialKind === TrialKind.diverged && Number.isNaN(fractionFromBottom))
     ? 1
     : 1 - fractionFromBottom
 
 const maxDots = 2000 // up to this many trials are drawn as dots, more as a density
 
-export function Scatter({
-  model,
-  importanceOrder,
-  wide = false,
-}: {
-  model: SweepModel
-  importanceOrder: string[]
-  wide?: boolean
-}) {
+export const Scatter = memo(function Scatter({ model, wide = false }: { model: SweepModel; wide?: boolean }) {
   const goals = model.columns.filter((c) => c.goal)
   const first = goals.length > 1 && !model.objective ? goals[0]! : model.best
   const second = goals.find((c) => c !== first && c.label !== model.objective) // a sweep with several goals
   const across =
-    second ??
-    model.parameters.find((p) => p.label === importanceOrder[0]) ??
-    model.tunedParameters[0] ??
-    model.parameters[0] ??
-    model.column('index')
+    second ?? model.byImportance(model.parametersWithRole('tune'))[0] ?? model.parameters[0] ?? model.column('index')
   const [xName, setX] = useUrlParam('sx', across.name)
   const [yName, setY] = useUrlParam('sy', first.name)
   const drawn = useRef<{ frame: PlotArea; x: AxisPositions; y: AxisPositions } | null>(null)
@@ -119,64 +105,48 @@ export function Scatter({
   const tradeOff = x !== y && x.goal !== undefined && y.goal !== undefined && !isMultiSweep(model.sweep)
   // Over the index, the figure shows how the search went.
   const showsBestSoFar = x.name === 'index' && y === model.best && model.isRankable && !isMultiSweep(model.sweep)
-  const paint = useMemo(
-    () => (pen: Pen, width: number, height: number) => {
-      const [px, py] = [jitteredAxisPositionsOf(model, x), jitteredAxisPositionsOf(model, y)]
-      const f = drawAxes(pen, width, height, px.scale, py.scale, columnTitle(x), columnTitle(y))
-      drawn.current = { frame: f, x: px, y: py }
-      if (y === model.result) drawBaseline(pen, f, py.scale.at(model.baselineResult))
-      const { shade, shown } = model
-      if (model.shownCount > maxDots) {
-        const image = renderDensityLayers(splitIntoColorLayers(model, shown), (rows) => {
-          const d = new DensityGrid(Math.floor(f.w / 2), Math.floor(f.h / 2)) // a dot is 2 pixels wide
-          for (const r of rows) d.addDot(px.at[r]! * d.width, (1 - py.at[r]!) * d.height, shade[r]!)
-          return d
-        })
-        pen.drawImage(image, f.x, f.y, 2 * image.width, 2 * image.height)
-        if (showsBestSoFar) drawBestSoFar(pen, model, f, px, py)
-        if (tradeOff) drawParetoFronts(pen, model, f, x, y, px, py)
-        return
-      }
-      const color = rowColorLookup(model)
-      pen.globalAlpha = 0.9
-      const { kinds } = model
-      const size = model.shownCount > 300 ? 2.2 : 3.5
-      for (const r of sortBackToFront(model, shown)) {
-        const [left, top] = [f.x + f.w * px.at[r]!, f.y + f.h * markerFractionFromTop(kinds[r]!, py.at[r]!)]
-        if (left - left + top - top === 0) drawTrialMarker(pen, kinds[r]!, color(r), left, top, size)
-      }
-      pen.globalAlpha = 1
+  const paint = (pen: Pen, width: number, height: number) => {
+    const [px, py] = [jitteredAxisPositionsOf(x), jitteredAxisPositionsOf(y)]
+    const f = drawAxes(pen, width, height, px.scale, py.scale, columnTitle(x), columnTitle(y))
+    drawn.current = { frame: f, x: px, y: py }
+    if (y === model.result) drawBaseline(pen, f, py.scale.at(model.baselineResult))
+    const [shade, { shown }] = [shadesOf(model), model]
+    if (model.shownCount > maxDots) {
+      const image = renderDensityLayers(splitIntoColorLayers(model, shown), (rows) => {
+        const d = new DensityGrid(Math.floor(f.w / 2), Math.floor(f.h / 2)) // a dot is 2 pixels wide
+        for (const r of rows) d.addDot(px.at[r]! * d.width, (1 - py.at[r]!) * d.height, shade[r]!)
+        return d
+      })
+      pen.drawImage(image, f.x, f.y, 2 * image.width, 2 * image.height)
       if (showsBestSoFar) drawBestSoFar(pen, model, f, px, py)
-      if (tradeOff) drawParetoFronts(pen, model, f, x, y, px, py)
-    },
-    [model, x, y],
-  )
+      if (tradeOff) drawParetoFronts(pen, model, f, x, y)
+      return
+    }
+    const color = rowColorLookup(model)
+    pen.globalAlpha = 0.9
+    const { kinds } = model
+    const size = model.shownCount > 300 ? 2.2 : 3.5
+    for (const r of sortBackToFront(model, shown)) {
+      const [left, top] = [f.x + f.w * px.at[r]!, f.y + f.h * markerFractionFromTop(kinds[r]!, py.at[r]!)]
+      if (left - left + top - top === 0) drawTrialMarker(pen, kinds[r]!, color(r), left, top, size)
+    }
+    pen.globalAlpha = 1
+    if (showsBestSoFar) drawBestSoFar(pen, model, f, px, py)
+    if (tradeOff) drawParetoFronts(pen, model, f, x, y)
+  }
 
   const pointOf = (row: number): [number, number] => {
     const { frame: f, x, y } = drawn.current!
     return [f.x + f.w * x.at[row]!, f.y + f.h * markerFractionFromTop(model.kinds[row]!, y.at[row]!)]
   }
 
-  const drawOverlay = (pen: Pen, width: number, _: number, drag: Drag | null) => {
-    const d = drawn.current
-    if (!d) return
-    if (drag) {
-      pen.fillStyle = colors.accent
-      pen.globalAlpha = 0.15
-      pen.fillRect(drag.x0, drag.y0, drag.x1 - drag.x0, drag.y1 - drag.y0)
-      pen.globalAlpha = 1
-      return
-    }
-    for (const row of [...[...model.selected].map((i) => model.rowOfTrial(i)), model.hover]) {
-      if (row < 0) continue
+  const drawOverlay = (pen: Pen, width: number) => {
+    if (!drawn.current) return
+    for (const row of model.markedRows) {
       const [px, py] = pointOf(row)
       if (px - px + py - py !== 0) continue
-      pen.strokeStyle = colors.accent
-      pen.lineWidth = 2
-      pen.beginPath()
-      pen.arc(px, py, 6, 0, 7)
-      pen.stroke()
-      if (row === model.hover) {
+      drawSelectionRing(pen, px, py)
+      if (row === model.selection.hover) {
         drawTooltip(pen, width, px, py, [
           trialLabel(model.sweep, model.trialNumber(row)),
           formatTooltipLine(columnTitle(x), model.formatCell(x, row)),
@@ -189,11 +159,7 @@ export function Scatter({
   const onMove = (px: number, py: number) => {
     const d = drawn.current
     if (!d) return
-    const {
-      frame: f,
-      x: { at: across },
-      y: { at: up },
-    } = d
+    const [f, across, up] = [d.frame, d.x.at, d.y.at]
     const { kinds } = model
     let best = 12 ** 2
     let hit = -1
@@ -204,25 +170,26 @@ export function Scatter({
         hit = r
       }
     }
-    model.setHover(hit)
+    model.selection.setHover(hit)
   }
 
   const onDragEnd = (drag: Drag) => {
     const d = drawn.current
     if (!d) return
     const { frame: f } = d
-    model.setBrush(x.name, valueRangeBetween(d.x.scale, (drag.x0 - f.x) / f.w, (drag.x1 - f.x) / f.w))
-    model.setBrush(y.name, valueRangeBetween(d.y.scale, 1 - (drag.y0 - f.y) / f.h, 1 - (drag.y1 - f.y) / f.h))
+    setBrushes(model, [
+      [x, valueRangeBetween(d.x.scale, (drag.x0 - f.x) / f.w, (drag.x1 - f.x) / f.w)],
+      [y, valueRangeBetween(d.y.scale, 1 - (drag.y0 - f.y) / f.h, 1 - (drag.y1 - f.y) / f.h)],
+    ])
   }
 
   const names = model.columns
-    .filter((c) => c.name !== 'error' && c.of !== 'start' && c !== model.annotationColumn('tags'))
-    .map((c): [string, string] => [c.name, c.of === 'metric' ? `last ${labelOf(c.label)}` : columnTitle(c)])
-  const without = useMemo(() => {
-    let n = 0
-    for (const r of model.shown) if (!(x.values[r]! - x.values[r]! + y.values[r]! - y.values[r]! === 0)) n++
-    return n
-  }, [model, model.version, x, y])
+    .filter((c) => c.name !== 'error' && c.expr)
+    .map((c): [string, string] => [
+      c.name,
+      c.of === 'metric' && !c.title.startsWith('last ') ? `last ${c.title}` : columnTitle(c),
+    ])
+  const without = model.shown.reduce((n, r) => n + Number(!Number.isFinite(x.values[r]! + y.values[r]!)), 0)
   return (
     <Figure
       wide={wide}
@@ -234,10 +201,6 @@ export function Scatter({
       draw={paint}
       drawOverlay={drawOverlay}
       onMove={onMove}
-      onLeave={() => model.setHover(-1)}
-      onClick={() => {
-        if (model.hover >= 0) model.toggleSelection(model.hover)
-      }}
       onDragEnd={onDragEnd}
       controls={
         <>
@@ -254,4 +217,4 @@ export function Scatter({
       }
     />
   )
-}
+})

@@ -13,11 +13,9 @@ import {
   type Winner,
 } from '../api/results'
 import { type SweepDetails } from '../api/sweeps'
-import { linearScale } from '../draw/scale'
-import { sortByImportance } from '../trials/column'
 import { labelOf } from '../trials/labels'
 import { type SweepModel } from '../trials/model'
-import { useRerenderOnChange, useRerenderOnTheme } from '../ui/components'
+import { memo } from '../ui/components'
 import { copyText } from '../ui/copy'
 import {
   distinguishingFormatter,
@@ -32,6 +30,8 @@ import {
 } from '../ui/format'
 import { Link } from '../ui/link'
 import { TextWithCode } from '../ui/textwithcode'
+import { EffectCard } from './effects'
+import { ParetoFrontTable } from './front'
 import { ImportanceChart } from './importance'
 import { OtherMetrics } from './othermetrics'
 import { PartWinnersTable } from './partstable'
@@ -40,12 +40,15 @@ import { Scatter } from './scatter'
 import { AddSeedsButtons } from './seeds'
 import { ConfigurationYaml, ModelDownload } from './winner'
 
-const titleWithPartLabel = (conclusion: Conclusion | null, baseTitle = 'Best configuration'): string =>
-  conclusion?.label ? `${baseTitle} for ${conclusion.label}` : baseTitle
+// titleOf says among which trials a configuration is the best.
+function titleOf(model: SweepModel, conclusion: Conclusion | undefined, baseTitle = 'Best configuration'): string {
+  const among = model.view.shown.expression && ` among ${formatCount(model.shownCount, 'matching trial')}`
+  return baseTitle + (conclusion?.label ? ` for ${conclusion.label}` : '') + among
+}
 
 // rankedConfigurations returns the configurations that have a result, the best first. It is empty if none can be called
 // the best.
-function rankedConfigurations(conclusion: Conclusion | null): Configuration[] {
+function rankedConfigurations(conclusion: Conclusion | undefined): Configuration[] {
   const configurations = (conclusion?.settings ?? []).filter((s) => s.mean !== null && !s.over)
   const same = configurations.length > 1 && configurations.every((s) => s.mean === configurations[0]!.mean)
   return !conclusion?.goal || same || conclusion.tradeoffs || conclusion.parts ? [] : configurations
@@ -54,17 +57,26 @@ function rankedConfigurations(conclusion: Conclusion | null): Configuration[] {
 interface SummaryProps {
   model: SweepModel
   sweep: SweepDetails
-  conclusion: Conclusion | null
-  winners: Winner[]
-  importanceOrder: string[]
+  conclusion: Conclusion | undefined
+  winners: Winner[] | undefined
 }
 
 // Ambiguity about a recorded curve is only a warning.
 const isMetricTooAmbiguousForWinner = (sweep: SweepDetails): boolean => sweep.in_doubt && !sweep.may_be?.[0]?.curve
 
 // Summary is the card with the main result.
-export function Summary({ model, sweep, conclusion, winners, importanceOrder }: SummaryProps) {
-  useRerenderOnChange(model, ['data', 'filter'])
+export const Summary = memo(function Summary({ isLoading, ...p }: SummaryProps & { isLoading: boolean }) {
+  // The winner for another filter must not pass for that of this one.
+  if (!isLoading) return <SummaryCard {...p} />
+  return (
+    <section aria-busy="true">
+      <h2>Best configuration</h2>
+      <p>Loading…</p>
+    </section>
+  )
+})
+
+function SummaryCard({ model, sweep, conclusion, winners = [] }: SummaryProps) {
   const configurations = rankedConfigurations(conclusion)
   if (sweep.mixed_results) {
     return (
@@ -89,6 +101,11 @@ export function Summary({ model, sweep, conclusion, winners, importanceOrder }: 
     return (
       <PartWinnersTable
         sweep={model.sweep}
+        title={titleOf(
+          model,
+          undefined,
+          conclusion.table.compared.length > 0 ? 'Comparison after tuning' : 'Best configurations',
+        )}
         table={conclusion.table}
         metric={conclusion.metric}
         notes={conclusion.own_notes}
@@ -112,12 +129,12 @@ export function Summary({ model, sweep, conclusion, winners, importanceOrder }: 
     return (
       <section>
         <h2>
-          {titleWithPartLabel(conclusion, 'Pareto front')}
+          {titleOf(model, conclusion, 'Pareto front')}
           <span>
             {formatWithCommas(conclusion.tradeoffs.length)} of {formatCount(conclusion.count, 'configuration')}
           </span>
         </h2>
-        <ParetoFrontTable model={model} conclusion={conclusion} />
+        <ParetoFrontTable model={model} conclusion={conclusion} title={titleOf(model, conclusion, 'Pareto front')} />
       </section>
     )
   }
@@ -128,13 +145,12 @@ export function Summary({ model, sweep, conclusion, winners, importanceOrder }: 
         sweep={sweep}
         conclusion={conclusion}
         configurations={configurations}
-        importanceOrder={importanceOrder}
         winner={winners.find((w) => w.best_trial === configurations[0]!.best_trial)}
       />
     )
   return (
     <section>
-      <h2>{titleWithPartLabel(conclusion)}</h2>
+      <h2>{titleOf(model, conclusion)}</h2>
       {conclusion?.answer || conclusion?.for ? (
         <p>{conclusion.answer || 'No trial has a result yet.'}</p>
       ) : (
@@ -145,28 +161,14 @@ export function Summary({ model, sweep, conclusion, winners, importanceOrder }: 
 }
 
 // SummaryDetails has the cards below the summary: the progress of a search, and the effects of the parameters.
-export function SummaryDetails({
-  model,
-  sweep,
-  conclusion,
-  winners,
-  importanceOrder,
-  importances,
-}: SummaryProps & { importances: Importances | null }) {
-  useRerenderOnChange(model, ['data', 'filter'])
-  useRerenderOnTheme()
+export const SummaryDetails = memo(DetailCards)
+
+function DetailCards({ importances, ...p }: SummaryProps & { importances: Importances | undefined }) {
+  const { model, sweep, conclusion } = p
   if (!conclusion || sweep.mixed_results || isMetricTooAmbiguousForWinner(sweep)) return null
   if (conclusion.parts) {
     const parts = conclusion.parts.map((part) => (
-      <SummaryDetails
-        key={part.for}
-        model={model}
-        sweep={sweep}
-        conclusion={part}
-        winners={winners}
-        importanceOrder={importanceOrder}
-        importances={null}
-      />
+      <DetailCards key={part.for} {...p} conclusion={part} importances={undefined} />
     ))
     return (
       <>
@@ -191,16 +193,8 @@ export function SummaryDetails({
   return (
     <>
       <div class="answer cards">
-        {conclusion.for && (
-          <Summary
-            model={model}
-            sweep={sweep}
-            conclusion={conclusion}
-            winners={winners}
-            importanceOrder={importanceOrder}
-          />
-        )}
-        {conclusion.tradeoffs && <Scatter model={model} importanceOrder={[]} />}
+        {conclusion.for && <SummaryCard {...p} />}
+        {conclusion.tradeoffs && <Scatter model={model} />}
         {configurations.length > 0 &&
           sweep.method !== 'grid' &&
           !conclusion.for &&
@@ -245,11 +239,13 @@ function BestTrialSoFar({ model, winner }: { model: SweepModel; winner: Winner |
   if (row < 0) {
     return (
       <p class="quiet">
-        {winner && !winner.feasible
-          ? 'No trial meets the constraints yet.'
-          : model.objective
-            ? `No trial has a value of ${labelOf(model.objective)} yet.`
-            : 'The sweep file names no metric, so no configuration is the best.'}
+        {model.shownCount === 0 && model.rows > 0
+          ? 'No trial matches the filter.'
+          : winner && !winner.feasible
+            ? 'No trial meets the constraints yet.'
+            : model.objective
+              ? `No trial has a value of ${labelOf(model.objective)} yet.`
+              : 'The sweep file names no metric, so no configuration is the best.'}
       </p>
     )
   }
@@ -267,14 +263,12 @@ function BestConfiguration({
   sweep,
   conclusion,
   configurations,
-  importanceOrder,
   winner,
 }: {
   model: SweepModel
   sweep: SweepDetails
   conclusion: Conclusion
   configurations: Configuration[]
-  importanceOrder: string[]
   winner: Winner | undefined
 }) {
   const best = configurations[0]!
@@ -289,10 +283,7 @@ function BestConfiguration({
     .map(([n, how]) => `${n} ${how}`)
   const trial = best.best_trial!
   const values = flattenParameters(best.params).filter(([name]) => conclusion.names.includes(name))
-  const chips = sortByImportance(
-    values.map(([label, v]) => ({ label, v })),
-    importanceOrder,
-  )
+  const chips = model.byImportance(values.map(([label, v]) => ({ label, v })))
   const short = shortestUniqueNames(values.map(([name]) => name))
   // formatParameter is a value without what all values of the parameter have in common.
   const formatParameter = (name: string, v: unknown) =>
@@ -306,7 +297,7 @@ function BestConfiguration({
         ])[0]
   return (
     <section>
-      <h2>{titleWithPartLabel(conclusion)}</h2>
+      <h2>{titleOf(model, conclusion)}</h2>
       <p class="headline">
         <b>
           {score.ci === null
@@ -368,116 +359,4 @@ function SummaryLines({ lines }: { lines: SummaryLine[] }) {
   )
 }
 
-type ParameterValues = Map<string, unknown> // the parameters of a configuration
-
-const varyingParameters = (names: string[], configurations: ParameterValues[]): string[] =>
-  names.filter((n) => new Set(configurations.map((k) => formatParameterValue(k.get(n)))).size > 1)
-const formatParameterCells = (name: string, configurations: ParameterValues[]): string[] =>
-  elideCommonAffixes(
-    configurations.map((k) =>
-      typeof k.get(name) === 'number' ? formatNumber(k.get(name) as number, 3) : formatParameterValue(k.get(name)),
-    ),
-  )
-
 const initialEffectCards = 2 // until the user asks for all
-
-// EffectCard shows what a parameter does.
-function EffectCard({ model, effect: e, name }: { model: SweepModel; effect: Effect; name: string }) {
-  return (
-    <section>
-      <h2>{e.sentence.startsWith(e.parameter) ? e.sentence.replace(e.parameter, name) : e.sentence}</h2>
-      {e.step ? (
-        <p class="quiet">This measures early progress, not the final result.</p>
-      ) : (
-        e.interacts && <p class="quiet">Each value with its best configuration:</p>
-      )}
-      <EffectChart
-        effect={e}
-        ordered={model.parameters.some(
-          (p) => (p.label === e.parameter || labelOf(p.label) === e.parameter) && !p.texts,
-        )}
-      />
-    </section>
-  )
-}
-
-// EffectChart has the mean for each value of a parameter. If parameters interact, the mean misleads, so it has the best
-// configuration of each value. A line joins the values only if they have an order.
-function EffectChart({ effect, ordered }: { effect: Effect; ordered: boolean }) {
-  const levels = effect.levels
-    .map((l) => ({ ...l, mean: effect.interacts ? l.best : l.mean }))
-    .filter((l) => l.mean !== null)
-  const labels = elideCommonAffixes(levels.map((l) => l.label))
-  const means = levels.map((l) => l.mean!)
-  const y = linearScale(Math.min(...means), Math.max(...means))
-  const x = (i: number) => (100 * (i + 0.5)) / levels.length
-  const heightPercent = (v: number) => 28 + 60 * y.at(v) // per cent of the height
-  const text = formatMeanWithMargin(0, effect.ci ?? NaN).split(' ± ')[1] // means have as many places as the interval
-  const places = text?.includes('.') ? text.split('.')[1]!.length : -1
-  return (
-    <div class="levels">
-      {ordered && (
-        <svg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true">
-          <path d={'M' + means.map((m, i) => `${x(i)} ${100 - heightPercent(m)}`).join('L')} />
-        </svg>
-      )}
-      {levels.map((l, i) => [
-        <b key={l.label} style={{ left: `${x(i)}%`, bottom: `${heightPercent(l.mean!)}%` }}>
-          <span>{places < 0 ? formatNumber(l.mean!) : l.mean!.toFixed(places)}</span>
-        </b>,
-        <small key={`${l.label} name`} title={l.label} style={{ left: `${x(i)}%`, maxWidth: `${96 / levels.length}%` }}>
-          {labels[i]}
-        </small>,
-      ])}
-    </div>
-  )
-}
-
-// ParetoFrontTable lists the whole Pareto front. A long table scrolls.
-function ParetoFrontTable({ model, conclusion }: { model: SweepModel; conclusion: Conclusion }): ComponentChildren {
-  const front = conclusion.tradeoffs!
-  const frontParameters = front.map((s) => new Map(flattenParameters(s.params)))
-  const goals = Object.keys(front[0]!.goals ?? {}).map((name) => ({
-    name,
-    text: distinguishingFormatter(front.map((s) => s.goals![name]!)),
-  }))
-  const names = front.length > 1 ? varyingParameters(conclusion.names, frontParameters) : conclusion.names
-  const cells = names.map((n) => formatParameterCells(n, frontParameters))
-  const short = shortestUniqueNames(conclusion.names)
-  return (
-    <div class="scroll front" role="region" aria-label={titleWithPartLabel(conclusion, 'Pareto front')} tabIndex={0}>
-      <table class="intervals">
-        <thead>
-          <tr>
-            <th>trial</th>
-            {goals.map((g) => (
-              <th key={g.name}>{labelOf(g.name)}</th>
-            ))}
-            {names.map((n) => (
-              <th key={n} title={n}>
-                {short.get(n)}
-              </th>
-            ))}
-          </tr>
-        </thead>
-        <tbody>
-          {front.map((s, i) => (
-            <tr key={i} title={s.label}>
-              <td>
-                <Link to={trialPagePath(model.sweep, s.best_trial!)}>trial {s.best_trial}</Link>
-              </td>
-              {goals.map((g) => (
-                <td key={g.name} class="number">
-                  {g.text(s.goals![g.name]!)}
-                </td>
-              ))}
-              {names.map((n, k) => (
-                <td key={n}>{cells[k]![i]}</td>
-              ))}
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </div>
-  )
-}

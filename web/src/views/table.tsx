@@ -1,102 +1,86 @@
 // The table of the trials. Only the visible rows are in the page, so large tables are fast.
 
-import { useMemo, useRef, useState } from 'preact/hooks'
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { isMultiSweep, queryString, sweepApiPath, trialPagePath } from '../api/paths'
 import { postAndDispatchChanged } from '../api/requests'
+import { hasEnded } from '../api/trials'
 import { withUrlPrefix } from '../api/urlprefix'
-import { type Column, columnTitle, sortByImportance } from '../trials/column'
-import { fixEqualsAndQuoteValues } from '../trials/expression'
-import { type SweepModel, TrialKind } from '../trials/model'
-import { TrialStateBadge, useRerenderOnChange } from '../ui/components'
+import { type Column, columnTitle } from '../trials/column'
+import { useSelection } from '../trials/hooks'
+import { lazyValuesOf } from '../trials/memoize'
+import { type SweepModel, stateOf } from '../trials/model'
+import { TrialKind } from '../trials/trials'
+import { TrialStateBadge, memo } from '../ui/components'
 import { formatCount, formatDuration, formatWithCommas } from '../ui/format'
 import { Link } from '../ui/link'
 import { RerunButton } from '../ui/rerun'
 import { StarButton } from '../ui/tags'
-import { useUrlParam } from '../ui/url'
+import { urlParams, useUrlParam } from '../ui/url'
 
 const rowHeight = 25
 const overscanRows = 5 // extra rows above and below the visible rows
 const maxRows = 500_000 // browsers limit the height of an element
 
-export function TrialTable({
+// tableColumns returns the columns in the order of the CSV file.
+function tableColumns(model: SweepModel): Column[] {
+  const results = model.isRankable || model.multiObjective ? model.objectives : []
+  const outcome = innerWidth < 600 ? [...results, model.column('state')] : [model.column('state'), ...results]
+  // A filter on a metric's name compares its last values, so the table has them unless they are the results.
+  const isResult = (metric: Column) => model.columns.some((c) => c.goal && c.label === metric.label && !c.peaked)
+  const withText = (...columns: (Column | undefined)[]) => columns.filter((c) => c?.texts?.some(Boolean)) as Column[]
+  return [
+    model.column('index'),
+    ...outcome, // the result must be visible without scrolling
+    ...model.parameters,
+    ...model.metrics.filter((c) => results.length === 0 || !isResult(c)),
+    ...withText(model.optionalColumn('tags'), model.optionalColumn('note')),
+    model.column('duration_s'),
+    model.column('worker'),
+    ...(model.column('attempts').values.some((n) => n > 1) ? [model.column('attempts')] : []),
+    ...withText(model.optionalColumn('breaks'), model.column('error')),
+  ]
+}
+
+export const TrialTable = memo(function TrialTable({
   model,
-  importanceOrder,
-  editable,
+  onTagged,
 }: {
   model: SweepModel
-  importanceOrder: string[]
-  editable: boolean
+  onTagged: (() => void) | undefined
 }) {
   const [sort, setSort] = useUrlParam('sort', '')
   const box = useRef<HTMLDivElement>(null)
   const [top, setTop] = useState(0)
-  const [where] = useUrlParam('where', '')
-  const inside = useRef(new Set<'pointer' | 'focus'>())
-  const [, redraw] = useState(0)
+  const [isPointerInside, setPointerInside] = useState(false)
+  const [isFocusInside, setFocusInside] = useState(false)
   const from = useRef(-1) // the row that was clicked last: a click with shift selects all trials from there
+  const selection = useSelection(model)
+  const { expression } = model.view.shown
+  useLayoutEffect(() => {
+    box.current!.scrollTop = 0
+    setTop(0)
+  }, [expression, sort])
 
-  useRerenderOnChange(model, ['data', 'filter', 'hover', 'select'])
-
-  const csvColumns = useMemo(() => {
-    const best = model.best
-    const failed = model.column('error')
-    const violations = model.violationsColumn
-    const annotations = (['tags', 'note'] as const)
-      .map((name) => model.annotationColumn(name))
-      .filter((c) => c?.texts?.some(Boolean)) as Column[]
-    const hidden = new Set(['index', 'state', 'attempts', 'worker', 'duration_s', 'class', 'error'])
-    const rest = model.columns.filter((c) => !hidden.has(c.name) && c !== best && c.of !== 'best')
-    const last = model.isRankable ? model.metrics.find((m) => m.label === best.label) : undefined
-    const parameters = rest.filter((c) => c.of === 'parameter')
-    const metrics = model.metrics.filter((c) => c !== last && !(model.isRankable && c === best))
-    const tail = ['duration_s', 'worker', 'attempts']
-      .map((n) => model.column(n))
-      .filter((c) => c.name !== 'attempts' || hasValueAboveOne(c, model.rows))
-    const outcome = [model.column('state'), ...(model.isRankable ? [best] : [])]
-    if (innerWidth < 600) outcome.reverse() // the result must be visible without scrolling
-    return [
-      model.column('index'),
-      ...outcome,
-      ...parameters,
-      ...metrics,
-      ...annotations,
-      ...tail,
-      ...(violations?.texts?.some(Boolean) ? [violations] : []),
-      ...(failed.texts?.some(Boolean) ? [failed] : []),
-    ]
-  }, [model, model.dataVersion])
+  const csvColumns = useMemo(() => tableColumns(model), [model])
   // The important parameters are visible without scrolling. Like the rows, the columns do not move away from a click.
-  const parameterOrder = useRef(importanceOrder)
-  if (inside.current.size === 0) parameterOrder.current = importanceOrder
-  const parameters = sortByImportance(
-    csvColumns.filter((c) => c.of === 'parameter'),
-    parameterOrder.current,
-  )
-  // The metric of a violated constraint explains the ranking, so it stands beside the result.
-  const violationWords = model.violationsColumn?.texts?.flatMap((text) => text.split(/[\s,()<>=!"]+/)) ?? []
-  const constrained = csvColumns.filter((c) => c.of === 'metric' && violationWords.includes(c.label))
-  const leading = csvColumns.slice(0, model.isRankable ? 3 : 2) // the index, the state and the result
-  const columns = [...new Set([...leading, ...constrained, ...parameters, ...csvColumns])]
+  const isFrozen = isPointerInside || isFocusInside
+  const ordering = useRef(model)
+  if (!isFrozen) ordering.current = model
+  // The metric of a constraint explains the ranking, so it stands beside the result.
+  const constrained = csvColumns.filter((c) => c.role === 'constrained')
+  const leading = csvColumns.filter((c) => c.goal || c.name === 'index' || c.name === 'state')
+  const columns = [
+    ...new Set([...leading, ...constrained, ...ordering.current.byImportance(model.parameters), ...csvColumns]),
+  ]
 
   const key = sort.replace(/^-/, '')
   const by = columns.find((c) => c.name === key)
-  const [all, applyLatestOrder] = useFrozenRowOrder(
-    model,
-    model.sortedRows(by, sort.startsWith('-')),
-    `${sort} ${model.fullFilterExpression(where)}`,
-    inside.current.size > 0,
-  )
-  const enterHandler = (source: 'pointer' | 'focus') => () => {
-    inside.current.add(source)
-  }
-  const leaveHandler = (source: 'pointer' | 'focus') => () => {
-    if (inside.current.delete(source) && inside.current.size === 0) redraw((n) => n + 1)
-  }
+  const latestRows = model.sortedRows(by, sort.startsWith('-'))
+  const [all, applyLatestOrder] = useFrozenRowOrder(model, latestRows, `${sort} ${expression}`, isFrozen)
   const rows = all.subarray(0, maxRows)
 
-  const widths = useMemo(
-    () => columns.map((c) => columnWidthInCharacters(model, c)),
-    [columns.map((c) => c.name).join(), model.rows >> 6],
+  const widths = columns.map((c) =>
+    lazyValuesOf(model.data).get(`width ${c.name}`, () => columnWidthInCharacters(model, c)),
   )
   const first = Math.max(0, Math.floor(top / rowHeight) - overscanRows)
   const shown = [...rows.subarray(first, first + 18 + 2 * overscanRows)]
@@ -105,7 +89,7 @@ export function TrialTable({
 
   // The arrow keys move through the rows, Enter opens a trial and space selects it.
   const onKeyDown = (e: KeyboardEvent) => {
-    const at = rows.indexOf(model.hover)
+    const at = rows.indexOf(selection.hover)
     const to = {
       ArrowDown: at + 1,
       ArrowUp: at - 1,
@@ -116,13 +100,13 @@ export function TrialTable({
     }[e.key]
     if (to !== undefined) {
       const next = Math.min(rows.length - 1, Math.max(0, to))
-      model.setHover(rows[next] ?? -1)
+      selection.setHover(rows[next] ?? -1)
       const b = box.current!
       const y = next * rowHeight
       if (y < b.scrollTop) b.scrollTop = y
       else if (y > b.scrollTop + b.clientHeight - 3 * rowHeight) b.scrollTop = y - b.clientHeight + 3 * rowHeight
     } else if (e.key === ' ' && at >= 0) {
-      model.toggleSelection(rows[at]!)
+      selection.toggle(model.trialNumber(rows[at]!))
     } else if (e.key === 'Enter' && at >= 0) {
       box.current!.querySelector<HTMLAnchorElement>('tr.hover a')?.click()
     } else {
@@ -135,11 +119,11 @@ export function TrialTable({
     if (e.target instanceof HTMLAnchorElement) return
     const [a, b] = [rows.indexOf(from.current), rows.indexOf(row)]
     if (e.shiftKey && a >= 0)
-      model.select([
-        ...model.selected,
+      selection.select([
+        ...selection.trials,
         ...Array.from(rows.subarray(Math.min(a, b), Math.max(a, b) + 1), (r) => model.trialNumber(r)),
       ])
-    else model.toggleSelection(row)
+    else selection.toggle(model.trialNumber(row))
     from.current = row
   }
 
@@ -148,10 +132,10 @@ export function TrialTable({
       class="figure wide"
       id="trials"
       aria-label="Trials"
-      onPointerEnter={enterHandler('pointer')}
-      onPointerLeave={leaveHandler('pointer')}
-      onFocusIn={enterHandler('focus')}
-      onFocusOut={leaveHandler('focus')}
+      onPointerEnter={() => setPointerInside(true)}
+      onPointerLeave={() => setPointerInside(false)}
+      onFocusIn={() => setFocusInside(true)}
+      onFocusOut={() => setFocusInside(false)}
     >
       <header>
         <h2>Trials</h2>
@@ -172,7 +156,7 @@ export function TrialTable({
           class="save"
           download={`${model.sweep}.csv`}
           href={withUrlPrefix(
-            `${sweepApiPath(model.sweep)}/trials${queryString({ format: 'csv', columns: csvColumns.map((c) => (c === model.best ? model.result : c).name).join(), where: model.fullFilterExpression(fixEqualsAndQuoteValues(where)), sort: by ? sort : '' })}`,
+            `${sweepApiPath(model.sweep)}/trials${queryString({ format: 'csv', columns: csvColumns.map((c) => (c === model.best ? model.result : c).name).join(), where: expression, sort: by ? sort : '' })}`,
           )}
         >
           CSV
@@ -218,11 +202,12 @@ export function TrialTable({
               <tr
                 key={i} // scrolling reuses the rows for other trials
                 aria-rowindex={first + i + 2}
-                aria-selected={model.selected.has(model.trialNumber(r))}
+                aria-selected={selection.trials.has(model.trialNumber(r))}
                 class={
-                  (r === model.hover ? 'hover ' : '') + (model.selected.has(model.trialNumber(r)) ? 'selected' : '')
+                  (r === selection.hover ? 'hover ' : '') +
+                  (selection.trials.has(model.trialNumber(r)) ? 'selected' : '')
                 }
-                onPointerEnter={() => model.setHover(r)}
+                onPointerEnter={() => selection.setHover(r)}
                 // A shift-click must not select text.
                 onMouseDown={(e) => {
                   if (e.shiftKey) e.preventDefault()
@@ -235,8 +220,8 @@ export function TrialTable({
                       <StarButton
                         sweep={model.sweep}
                         index={model.trialNumber(r)}
-                        tags={model.tags(r)}
-                        onChange={editable ? model.setTags : undefined}
+                        tags={model.textOf(model.optionalColumn('tags'), r).split(' ').filter(Boolean)}
+                        onChange={onTagged}
                       />
                     )}
                     {renderCell(model, c, r)}
@@ -253,10 +238,10 @@ export function TrialTable({
           <p class="empty">{model.rows === 0 ? 'No trial has started yet.' : 'No trial matches the filter.'}</p>
         )}
       </div>
-      <SelectionActions model={model} editable={editable} />
+      <SelectionActions model={model} editable={onTagged !== undefined} />
     </section>
   )
-}
+})
 
 // useFrozenRowOrder keeps the order of the rows while the pointer or the focus is in the table, so that no row moves
 // away from a click. New rows come last. It returns the rows, and if the order has changed, a function that takes the
@@ -275,7 +260,7 @@ function useFrozenRowOrder(
     for (const r of kept.current.rows) old[r] = 1
     const left = kept.current.rows.filter((r) => model.mask[r])
     const added = latestRows.filter((r) => !old[r])
-    const rows = new Int32Array(left.length + added.length) // while the columns are reloaded, the model may be ahead of latestRows
+    const rows = new Int32Array(left.length + added.length)
     rows.set(left)
     rows.set(added, left.length)
     kept.current.rows = rows
@@ -288,29 +273,26 @@ function useFrozenRowOrder(
   return [rows, rows !== latestRows && rows.some((r, i) => r !== latestRows[i]) ? applyLatestOrder : undefined]
 }
 
-const hasValueAboveOne = (column: Column, rowCount: number): boolean => {
-  for (let i = 0; i < rowCount; i++) if (column.values[i]! > 1) return true
-  return false
+function StateCell({ model, row }: { model: SweepModel; row: number }) {
+  const state = stateOf(model, row)
+  const violations = model.textOf(model.optionalColumn('breaks'), row)
+  if (state === 'infeasible')
+    return (
+      <span class="state" title={violations && `Violates ${violations}`}>
+        {state}
+      </span>
+    )
+  if (state === 'baseline') return <span class="state finished">{state}</span>
+  if (model.kinds[row] === TrialKind.stopped)
+    return <TrialStateBadge state={state} stoppedAtStep={model.lastStep?.values[row]} />
+  const isOnFront = state === 'finished' && model.multiObjective && model.highlightRanks[row] === 0
+  return isOnFront ? <span class="state finished">on the front</span> : <TrialStateBadge state={state} />
 }
 
 function renderCell(model: SweepModel, column: Column, row: number) {
   const v = column.values[row]!
   if (column.name === 'index') return <Link to={trialPagePath(model.sweep, model.trialNumber(row))}>{v}</Link>
-  if (column.name === 'state' && model.isBaseline(row) && model.kinds[row] === TrialKind.finished)
-    return <span class="state finished">baseline</span>
-  if (column.name === 'state' && model.violatedConstraints(row) && model.kinds[row] === TrialKind.finished)
-    return (
-      <span class="state" title={`Violates ${model.violatedConstraints(row)}`}>
-        infeasible
-      </span>
-    )
-  if (column.name === 'state')
-    return (
-      <TrialStateBadge
-        state={model.kinds[row] === TrialKind.diverged ? 'diverged' : model.state(row)}
-        stoppedAtStep={model.kinds[row] === TrialKind.stopped ? model.lastStep?.values[row] : undefined}
-      />
-    )
+  if (column.name === 'state') return <StateCell model={model} row={row} />
   if (column.name === 'duration_s') return formatDuration(v)
   return model.formatCell(column, row)
 }
@@ -335,13 +317,19 @@ function columnWidthInCharacters(model: SweepModel, column: Column): number {
 
 // SelectionActions has the actions for the selected trials.
 function SelectionActions({ model, editable }: { model: SweepModel; editable: boolean }) {
-  if (model.selected.size === 0)
+  const { selection } = model
+  if (selection.trials.size === 0)
     return (
       <p class="note">
         Click rows, lines or dots to select trials, then compare or hide them. Shift-click selects a range of rows.
       </p>
     )
-  const list = [...model.selected].sort((a, b) => a - b)
+  const list = [...selection.trials].sort((a, b) => a - b)
+  const hide = () => {
+    urlParams.set('hide', [...new Set([...model.view.shown.hidden, ...list])].join())
+    selection.select([])
+  }
+  const haveEnded = list.every((t) => hasEnded(model.textOf(model.column('state'), model.rowOfTrial(t))))
   return (
     <p class="note selection">
       {formatCount(list.length, 'trial')} selected:{' '}
@@ -355,18 +343,20 @@ function SelectionActions({ model, editable }: { model: SweepModel; editable: bo
           Open
         </Link>
       )}
-      <button onClick={() => model.hide(list)}>Hide</button>
-      {editable && !isMultiSweep(model.sweep) && (
+      <button onClick={hide}>Hide</button>
+      {editable && haveEnded && !isMultiSweep(model.sweep) && (
         <RerunButton
           sweep={model.sweep}
           title="Rerun"
           text={`${list.length === 1 ? `Trial ${list[0]} runs` : `The ${formatCount(list.length, 'trial')} run`} again with the same parameters. The new results replace the old ones.`}
           run={() =>
-            postAndDispatchChanged(`${sweepApiPath(model.sweep)}/rerun`, { indices: list }).then(() => model.select([]))
+            postAndDispatchChanged(`${sweepApiPath(model.sweep)}/rerun`, { indices: list }).then(() =>
+              selection.select([]),
+            )
           }
         />
       )}
-      <button onClick={() => model.select([])}>Clear</button>
+      <button onClick={() => selection.select([])}>Clear</button>
     </p>
   )
 }

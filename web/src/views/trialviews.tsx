@@ -4,7 +4,10 @@ import { type ComponentChildren } from 'preact'
 import { isMultiSweep } from '../api/paths'
 import { type Warning } from '../api/sweeps'
 import { type Artifact } from '../api/trials'
-import { SweepModel, TrialKind } from '../trials/model'
+import { type TrialData } from '../trials/data'
+import { type FilteredTrials, useFilteredTrials } from '../trials/hooks'
+import { SweepModel } from '../trials/model'
+import { TrialKind } from '../trials/trials'
 import { ResultWarnings } from '../ui/warnings'
 import { SweepGallery } from './artifacts'
 import { Curves } from './curves'
@@ -12,18 +15,23 @@ import { FilterBar } from './filter'
 import { HeatMap } from './heatmap'
 import { Leaderboard } from './leaderboard'
 import { SweepMetrics } from './metrics'
-import { ParallelCoordinates, axisParametersWithoutSeeds } from './parallel'
+import { ParallelCoordinates } from './parallel'
 import { SearchProgress } from './progress'
 import { Scatter } from './scatter'
 import { SlicePlots } from './slices'
 import { TrialTable } from './table'
 import { Timeline } from './timeline'
 
+// WithFilter shows its children once the filter in the address is applied.
+export function WithFilter(p: { data: TrialData; children(trials: FilteredTrials): ComponentChildren }) {
+  const trials = useFilteredTrials(p.data)
+  return trials ? p.children(trials) : <p class="empty">Loading the trials…</p>
+}
+
 interface TrialViewsProps {
   model: SweepModel
-  importanceOrder: string[]
-  running: boolean
-  editable: boolean
+  textModel: SweepModel // see useModelAfterFigures
+  onTagged: (() => void) | undefined // missing if the user may not change the trials
   warnings?: Warning[]
   scatter?: boolean
   isBuiltIn?: boolean // whether a built-in trainer has saved the images
@@ -32,78 +40,43 @@ interface TrialViewsProps {
   children?: ComponentChildren // shown below the table
 }
 
+// A built-in trainer saves generated images after each epoch, and they are its result. Its other images, such as
+// attention maps, only explain a model.
+const areGenerated = (images: Artifact[]): boolean => images.some((image) => image.unit)
+const areExplanations = (images: Artifact[]): boolean => !areGenerated(images)
+const areAny = (): boolean => true
+
 // TrialViews has the filter and all views of the trials. The curves are beside the summary, so a long summary cannot
 // push them off the first screen.
-export function TrialViews({
-  model,
-  importanceOrder,
-  running,
-  editable,
-  warnings = [],
-  scatter = true,
-  isBuiltIn = false,
-  summary,
-  failures,
-  children,
-}: TrialViewsProps) {
-  const metrics = model.metrics.map((m) => m.label)
-  // A larger budget may add values.
-  const curves = model.metrics.filter((m) => m.kind !== 'score' || model.budget).map((m) => m.label)
-  const { isRankable, hasResults: measured } = model
-  const heat =
-    isRankable &&
-    model.rows > 2 &&
-    (!model.budget || model.countsByKind[TrialKind.finished]! > 2) &&
-    model.axisParameters.filter((p) => p.label !== 'seed').length > 1
-  // A result means nothing without its separate and compared parameters.
-  const order = [...model.partitionParameters.map((c) => c.label), ...importanceOrder]
-  const several = model.rows > 1 // one trial has only its curves to show
-  // A built-in trainer saves generated images after each epoch, and they are its result. Its other images, such as
-  // attention maps, only explain a model.
-  const leadsPage = (images: Artifact[]) => !isBuiltIn || images.some((image) => image.unit)
+export function TrialViews({ model, textModel, scatter = true, isBuiltIn, ...p }: TrialViewsProps) {
+  const { hasResults, countsByKind, axisParameters, rows } = model
+  const tunedAxes = axisParameters.filter((c) => c.role !== 'average').length
+  const heat = model.isRankable && rows > 2 && (!model.budget || countsByKind[TrialKind.finished]! > 2) && tunedAxes > 1
+  const hasCurves = countsByKind[TrialKind.running]! > 0 || model.metrics.some((m) => m.values.some((v) => v === v))
+  const several = rows > 1 // one trial has only its curves to show
   return (
     <>
-      <FilterBar model={model} />
-      <ResultWarnings warnings={warnings} />
+      <FilterBar model={textModel} />
+      <ResultWarnings warnings={p.warnings ?? []} />
       <div class="answer overview">
-        {summary}
-        {model.singleValued ? (
-          <SearchProgress model={model} height={300} />
-        ) : (
-          (running || model.metrics.some((m) => m.values.some((v) => v === v))) && (
-            <Curves model={model} importanceOrder={order} metrics={metrics} />
-          )
-        )}
-        {several && <Leaderboard model={model} importanceOrder={order} />}
+        {p.summary}
+        {model.singleValued ? <SearchProgress model={model} height={300} /> : hasCurves && <Curves model={model} />}
+        {several && <Leaderboard model={textModel} />}
       </div>
-      {failures}
+      {p.failures}
       <div class="views alone first">
-        {!isMultiSweep(model.sweep) && (
-          <SweepGallery model={model} importanceOrder={importanceOrder} showIf={leadsPage} />
-        )}
-        {curves.some((m) => m !== 'epoch' && m !== model.result.label) && (
-          <SweepMetrics model={model} metrics={curves} />
-        )}
-        <TrialTable model={model} importanceOrder={order} editable={editable} />
+        {!isMultiSweep(model.sweep) && <SweepGallery model={textModel} showIf={isBuiltIn ? areGenerated : areAny} />}
+        <SweepMetrics model={textModel} />
+        <TrialTable model={textModel} onTagged={p.onTagged} />
       </div>
-      {children}
+      {p.children}
       <div class={several ? 'views' : 'views alone'}>
-        {scatter && measured && model.rows > 2 && (
-          <Scatter model={model} importanceOrder={importanceOrder} wide={!heat} />
-        )}
-        {heat && <HeatMap model={model} importanceOrder={importanceOrder} wide={!scatter} />}
-        {measured && several && axisParametersWithoutSeeds(model).length > 1 && (
-          <ParallelCoordinates model={model} importanceOrder={order} />
-        )}
-        {isBuiltIn && (
-          <SweepGallery model={model} importanceOrder={importanceOrder} showIf={(images) => !leadsPage(images)} />
-        )}
-        {measured && model.rows > 2 && model.axisParameters.length > 1 && (
-          <SlicePlots model={model} importanceOrder={importanceOrder} />
-        )}
-        {several && model.columns.some((c) => c.of === 'start' && c.values.some((v) => v > 0)) && (
-          <Timeline model={model} />
-        )}
+        {scatter && hasResults && rows > 2 && <Scatter model={model} wide={!heat} />}
+        {heat && <HeatMap model={model} wide={!scatter} />}
+        {hasResults && several && tunedAxes > 1 && <ParallelCoordinates model={model} />}
+        {isBuiltIn && <SweepGallery model={textModel} showIf={areExplanations} />}
+        {hasResults && rows > 2 && axisParameters.length > 1 && <SlicePlots model={model} />}
+        {several && model.startTimes.some((v) => v > 0) && <Timeline model={model} />}
       </div>
     </>
   )

@@ -1,8 +1,8 @@
 // What a user takes away from a sweep: the winning configuration as YAML, and a trial's model. The coordinator decides
 // who wins.
 
-import { useFetchedJson, useResponse } from '../api/hooks'
-import { queryString, sweepApiPath } from '../api/paths'
+import { useFetchedJson } from '../api/hooks'
+import { sweepApiPath } from '../api/paths'
 import { type Score, type StoredModel, type Winner } from '../api/results'
 import { withUrlPrefix } from '../api/urlprefix'
 import { checkpointStep, displayFactorOf, labelOf } from '../trials/labels'
@@ -10,13 +10,10 @@ import { copyText } from '../ui/copy'
 import { formatBytes, formatCount, formatNumber } from '../ui/format'
 import { TextWithCode } from '../ui/textwithcode'
 
-// useWinners returns the winners among the trials that match a filter, beginning with SWEEP/best. Without a sweep,
-// there are none.
-export function useWinners(sweep: string, reloadKey: unknown, where = ''): { winners: Winner[]; isCurrent: boolean } {
-  const path = sweep && `${sweepApiPath(sweep)}/best${queryString({ where })}`
-  const { value = [], isCurrent } = useResponse<Winner[]>(path, reloadKey)
-  return { winners: value, isCurrent }
-}
+// useWinners returns a sweep's winners. Without a sweep, there are none.
+export const useWinners = (sweep: string, reloadKey: unknown): { winners: Winner[] } => ({
+  winners: useFetchedJson<Winner[]>(sweep && `${sweepApiPath(sweep)}/best`, reloadKey) ?? [],
+})
 
 // describeMean says what a score is the mean of. It is empty for the result of one trial.
 export const describeMean = ({ count, basis }: Score): string =>
