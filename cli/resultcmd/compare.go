@@ -262,6 +262,7 @@ func addDataVersions(list []*sweeps.SweepStatus, c *analysis.Comparison) {
 
 // addMetricComparison adds the metrics with a goal, and the pairs of trials that share parameters.
 func (a *commands) addMetricComparison(ctx context.Context, cl *home.Client, set *query.SweepSet, pairedParams, seeds []string, c *analysis.Comparison) error {
+	a.query.PrintHints(analysis.WhyNotComparable(c.Names, set.Files))
 	goals := results.GoalsOf(set.Files...)
 	var agg []string
 	for _, name := range slices.Sorted(maps.Keys(goals)) {
@@ -271,7 +272,6 @@ func (a *commands) addMetricComparison(ctx context.Context, cl *home.Client, set
 	if len(agg) == 0 {
 		return nil
 	}
-	a.query.PrintHints([]string{results.ConstraintMismatchNote(set.Files...)})
 	q := results.Question{GroupBy: "sweep", Agg: strings.Join(agg, ",")}
 	if len(results.ObjectivesOf(set.Files...).MetricConstraints) > 0 { // only trials that keep them can be the best
 		q.Where = `breaks == ""`

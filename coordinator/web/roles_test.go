@@ -192,6 +192,7 @@ var calls = map[string][]attempt{
 	"GET /api/sweeps/{sweep}/means":                       {{reads, "", ended}},
 	"GET /api/sweeps/{sweep}/answer":                      {{reads, "", ended}},
 	"GET /api/sweeps/{sweep}/changes":                     {{readsCode, "", ended}},
+	"GET /api/sweeps/{sweep}/comparability":               {{reads, "", ended}},
 	"GET /api/sweeps/{sweep}/best":                        {{reads, "", ended}},
 	"GET /api/sweeps/{sweep}/models/{index}":              {{reads, "", ended}},
 	"GET /api/sweeps/{sweep}/models/{index}/archive":      {{reads, "", ended}},

@@ -91,6 +91,7 @@ func (s *Server) routes() []route {
 		{"GET /api/sweeps/{sweep}/means", viewer, s.serveMeanCurves},
 		{"GET /api/sweeps/{sweep}/answer", viewer, s.serveConclusion},
 		{"GET /api/sweeps/{sweep}/changes", researcher, s.serveSweepDifferences},
+		{"GET /api/sweeps/{sweep}/comparability", viewer, s.serveComparability},
 		{"GET /api/sweeps/{sweep}/best", viewer, s.serveWinners},
 		{"GET /api/sweeps/{sweep}/models/{index}", viewer, s.serveModelInfo},
 		{"GET /api/sweeps/{sweep}/models/{index}/archive", viewer, s.serveModelArchive},

@@ -22,7 +22,8 @@
 //   - [ImportancesOf] divides the objective's variance among parameters and their pairs, with intervals.
 //   - [PartsTable] has the winner of each dataset or method, and the differences between methods that were tuned separately.
 //   - [Conclusion.AddOtherMetrics] adds the winners' other metrics, and [WinnersTable] compares the winners by one of them.
-//   - [CompareTrials] lists the differences between trials. [PairedDifference] compares two sweeps on the configurations that they share.
+//   - [CompareTrials] lists the differences between trials. [PairedDifference] compares two sweeps on the configurations that they share,
+//     and [WhyNotComparable] says why the results of several sweeps cannot be ranked together.
 //   - [ReplayStops] shows what an early-stopping rule would have done to recorded curves.
 //   - [Report] prints the summary at the end of a sweep, and [NotificationText] is its short form for notifications.
 //
