@@ -30,6 +30,7 @@ type Data struct {
 
 	triedScales    map[string]spec.Scale // see ReadRanges
 	definingTrials []*sweeps.Trial       // see ReadRanges
+	colorPeers     []*Data               // see ShareColors
 	cache          *cache                // see WithCache
 }
 

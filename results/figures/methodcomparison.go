@@ -19,9 +19,10 @@ type Methods struct {
 	Problem string // such as "dataset mnist"; empty without separate parameters
 
 	data   Data
-	legend string                 // the names of the compared parameters: "optimizer"
+	names  []string               // of the compared parameters
+	legend string                 // the names as text: "optimizer"
 	labels []string               // of each method: "adam"
-	values []any                  // of each method, if one parameter is compared
+	values [][]any                // of each method's compared parameters
 	parts  []*analysis.Conclusion // the summary of each method's trials
 }
 
@@ -51,13 +52,15 @@ func (d Data) Methods() (list []Methods) {
 	for _, i := range order {
 		problem := strings.TrimSpace(strings.Join(t.SeparateParams, ", ") + " " + t.Rows[i].Problem)
 		if len(list) == 0 || list[len(list)-1].Problem != problem {
-			list = append(list, Methods{Problem: problem, data: d, legend: strings.Join(t.ComparedParams, ", ")})
+			list = append(list, Methods{Problem: problem, data: d, names: t.ComparedParams, legend: strings.Join(t.ComparedParams, ", ")})
 		}
 		m := &list[len(list)-1]
 		m.labels = append(m.labels, t.Rows[i].Method)
-		if len(t.ComparedParams) == 1 {
-			m.values = append(m.values, t.Rows[i].Values[m.legend])
+		var values []any
+		for _, name := range t.ComparedParams {
+			values = append(values, t.Rows[i].Values[name])
 		}
+		m.values = append(m.values, values)
 		m.parts = append(m.parts, answer.Parts[i])
 	}
 	return list
@@ -248,10 +251,7 @@ func expectedBestCurve(part *analysis.Conclusion) (points []plot.Point) {
 
 // hue returns the hue of method i in f.
 func (m Methods) hue(f *plot.Figure, i int) int {
-	if m.values == nil {
-		return i + 1
-	}
-	return m.data.hueOf(f, m.legend, m.values[i])
+	return m.data.hueOf(f, m.names, m.values[i])
 }
 
 func (m Methods) problemSuffix() string {

@@ -19,7 +19,7 @@ type Part struct {
 	Figure
 }
 
-// Overlay puts charts on the same axes. Each part has its own kind of line, and a configuration has the same color in all of them.
+// Overlay puts charts on the same axes. Each part has its own kinds of line, and a configuration has the same color in all of them.
 func Overlay(parts []Part) Figure {
 	var out plot.Figure
 	hues := map[string]int{}
@@ -45,15 +45,21 @@ func Overlay(parts []Part) Figure {
 		}
 		f.Series = slices.DeleteFunc(slices.Clone(f.Series), func(s plot.Series) bool { return s.Background })
 		lines := map[int]string{} // the labels, by the hue within the part
+		styles := map[int][]int{} // likewise
 		for j, s := range f.Series {
-			lines[cmp.Or(s.Hue, j+1)] += s.Label
+			hue := cmp.Or(s.Hue, j+1)
+			lines[hue] += s.Label
+			if s.Line && !slices.Contains(styles[hue], s.Style) {
+				styles[hue] = append(styles[hue], s.Style)
+			}
 		}
 		for j, s := range f.Series {
 			label := cmp.Or(lines[cmp.Or(s.Hue, j+1)], part.Name)
 			if hues[label] == 0 {
 				hues[label] = unusedHue(&out, s.Hue)
 			}
-			s.Hue, s.Style = hues[label], i
+			place := max(slices.Index(styles[cmp.Or(s.Hue, j+1)], s.Style), 0) // curves of one color stay distinguishable
+			s.Hue, s.Style = hues[label], i+place*len(parts)
 			if s.Label != "" || (len(lines) == 1 && s.Line) {
 				s.Label = strings.TrimPrefix(s.Label+", "+part.Name, ", ")
 			}

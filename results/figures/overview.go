@@ -182,7 +182,7 @@ func (d Data) Importance() Figure {
 		bars.Intervals = append(bars.Intervals, [2]float64{p.Low, p.High})
 	}
 	caption := "The bars show each parameter's " + list.Describe(d.File.Objective.Name) + "."
-	for _, effect := range d.conclusion().EffectSentences() {
+	for _, effect := range d.conclusion().WithLabels(d.File.Labels).EffectSentences() {
 		caption += " " + effect + "."
 	}
 	return Figure{bars, caption}

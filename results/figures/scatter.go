@@ -38,7 +38,7 @@ func (d Data) Scatter(x, by string) Figure {
 	for i, group := range groups {
 		hue, style := i+1, i
 		if len(groups) > 1 {
-			hue = d.hueOf(&f, by, group.values[0])
+			hue = d.hueOf(&f, []string{by}, group.values)
 		}
 		dots, means := plot.Series{Hue: hue, Style: style}, plot.Series{Hue: hue, Style: style, Line: true}
 		rings, crosses := plot.Series{Hue: hue, Style: style, Mark: plot.Ring}, plot.Series{Hue: hue, Mark: plot.Cross}

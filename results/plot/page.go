@@ -178,7 +178,7 @@ var (
 var divergedColor = color.NRGBA{194, 65, 12, 255}
 
 // palette are the colors of Okabe and Ito, which color-blind readers can distinguish too.
-var palette = []color.NRGBA{
+var palette = [...]color.NRGBA{
 	{0, 114, 178, 255}, {213, 94, 0, 255}, {0, 158, 115, 255}, {204, 121, 167, 255},
 	{230, 159, 0, 255}, {46, 143, 196, 255}, {90, 90, 90, 255},
 }

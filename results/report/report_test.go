@@ -667,3 +667,38 @@ func TestReportOfAFinalModelIsAboutItsScores(t *testing.T) {
 		t.Errorf("the report is not about test_acc:\n%s", markdown)
 	}
 }
+
+func TestAValueHasOneColorInAReportOfSeveralSweeps(t *testing.T) {
+	of := func(name, values string) report.Sweep {
+		file := "name: " + name + "\nprogram: t.py\nmethod: grid\nmetric: {name: loss}\nparameters: {opt: {values: " + values + "}}"
+		return sweep(t, file, 2, reports("loss", func(p sweeps.Params) float64 { return float64(len(p["opt"].(string))) }))
+	}
+	d, err := report.New([]report.Sweep{of("a", "[adam, sgd]"), of("b", "[adam, lion]")}, begun)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const adam, lion, sgd = "#0072B2", "#D55E00", "#009E73"
+	got := map[string][]string{}
+	for _, p := range d.Pictures() {
+		for _, color := range []string{adam, lion, sgd} {
+			if strings.HasSuffix(p.Name, "curves") && bytes.Contains(bytes.ToUpper(p.Data), []byte(color)) {
+				got[p.Name] = append(got[p.Name], color)
+			}
+		}
+	}
+	if diff := cmp.Diff(map[string][]string{"a-curves": {adam, sgd}, "b-curves": {adam, lion}}, got); diff != "" {
+		t.Errorf("the colors differ (-want +got):\n%s", diff)
+	}
+}
+
+func TestTextAndCaptionsHaveOneUnit(t *testing.T) {
+	const file = "program: t.py\nmethod: grid\nrepeat: 2\nmetric: {name: acc, goal: maximize}\nlabels: {acc: {text: Accuracy, unit: '%', factor: 100}}\n" +
+		"parameters: {x: {values: [1, 2]}, y: {values: [1, 2]}}"
+	_, markdown := renderBothFormats(t, sweep(t, file, 8, reports("acc", func(p sweeps.Params) float64 {
+		x, y, seed := float64(p["x"].(int64)), float64(p["y"].(int64)), float64(p["seed"].(int64))
+		return 0.7 + 0.0461*x + 0.02*y + 0.0001*math.Sin(9*x*y*seed)
+	})))
+	if strings.Count(markdown, "x: 2 is 4.6") != 2 || regexp.MustCompile(`0\.046|\b0\.8\d`).MatchString(markdown) {
+		t.Errorf("the effect must be in percent in the text and in a caption:\n%s", markdown)
+	}
+}
