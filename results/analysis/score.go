@@ -1,9 +1,12 @@
 package analysis
 
+import "math"
+
 // Score is the result that every output states for a configuration.
 type Score struct {
 	Value NullFloat `json:"value"`
-	// CI is half of the 95% confidence interval. It is unknown if a seed diverged, because the mean of the others is biased.
+	// CI is half of the 95% confidence interval. It is unknown if a seed diverged, because the mean of the others is biased, and if
+	// all seeds gave the same result, because the script may ignore them.
 	CI    NullFloat  `json:"ci"`
 	Count int        `json:"count"`
 	Basis ScoreBasis `json:"basis"`
@@ -23,12 +26,14 @@ const (
 
 // Score returns the mean of the configuration's fresh seeds if settling has measured it, and otherwise the mean by which it is ranked.
 func (s *Configuration) Score() Score {
-	if s.fresh != nil {
-		return *s.fresh
-	}
 	score := Score{Value: s.Mean, CI: s.CI, Count: s.Count, Basis: BasisTrials}
-	if s.noise != nil {
+	if s.fresh != nil {
+		score = *s.fresh
+	} else if s.noise != nil {
 		score.freedom = s.noise.freedom
+	}
+	if score.CI == 0 { // identical seeds; Configuration.CI keeps the 0 of released JSON
+		score.CI = NullFloat(math.NaN())
 	}
 	return score
 }
