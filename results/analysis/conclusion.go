@@ -29,11 +29,15 @@ type Conclusion struct {
 	Configurations []*Configuration `json:"settings"`
 	Count          int              `json:"count"` // of all configurations, including those that are not listed
 	// ParetoFront is the Pareto front of a multi-objective sweep.
-	ParetoFront   []*Configuration `json:"tradeoffs,omitempty"`
-	Effects       []Effect         `json:"effects"`
-	UnclearParams []string         `json:"unclear,omitempty"` // the parameters about which the trials show nothing
-	Trials        int              `json:"trials"`
-	StoppedEarly  int              `json:"stopped"` // trials that were stopped early
+	ParetoFront []*Configuration `json:"tradeoffs,omitempty"`
+	Effects     []Effect         `json:"effects"`
+	// A parameter without an effect sentence is in NoEffectParams if the trials exclude a meaningful effect, and otherwise in UnclearParams.
+	// EffectNotes has the sentences about both, in JSON output only.
+	UnclearParams  []string `json:"unclear,omitempty"`
+	NoEffectParams []string `json:"no_effect,omitempty"`
+	EffectNotes    []string `json:"effect_notes,omitempty"`
+	Trials         int      `json:"trials"`
+	StoppedEarly   int      `json:"stopped"` // trials that were stopped early
 	// Savings is what early stopping saved. EarlyRankWarning warns that early ranks do not predict final ranks.
 	Savings          *ComputeSavings `json:"saved,omitempty"`
 	EarlyRankWarning string          `json:"misleading,omitempty"`
@@ -271,9 +275,9 @@ func (c *Conclusion) CompareAtCommonStep(values map[int64]float64) {
 		}
 		early.estimateEffects(part.Configurations[0])
 		part.Effects = append([]Effect{}, early.Effects...)
-		part.UnclearParams = early.UnclearParams
+		part.UnclearParams, part.NoEffectParams = early.UnclearParams, early.NoEffectParams
 		for i := range part.Effects {
-			if e := &part.Effects[i]; e.Sentence != "" {
+			if e := &part.Effects[i]; e.Sentence != "" || slices.Contains(part.NoEffectParams, e.Parameter) {
 				e.Step = c.ranking.commonStep
 				e.Sentence = part.effectSentence(e)
 			}
@@ -285,6 +289,7 @@ func (c *Conclusion) CompareAtCommonStep(values map[int64]float64) {
 // TruncateForJSON returns the summary with only the best configurations, for JSON output. Its ranking is empty.
 func (c *Conclusion) TruncateForJSON() *Conclusion {
 	short := *c
+	short.EffectNotes = c.effectNotes()
 	short.Configurations, short.ParetoFront = c.Configurations[:min(len(c.Configurations), maxListed)], c.ParetoFront[:min(len(c.ParetoFront), maxListed)]
 	short.feasible = nil
 	short.rows = nil

@@ -119,7 +119,7 @@ func TestRoundedNumbersAreNotCertain(t *testing.T) {
 	c := conclusionOf(t, "method: grid\n", []results.Row{
 		finishedRow(0.7, "a", int64(1), "b", int64(1)), finishedRow(0.8, "a", int64(2), "b", int64(1)), finishedRow(0.7, "a", int64(1), "b", int64(2)), finishedRow(0.8, "a", int64(2), "b", int64(2)),
 	})
-	if got := c.EffectSentences(); !slices.Equal(got, []string{"b: all values gave the same acc", "There are too few trials to tell the effect of a"}) {
+	if got := c.EffectSentences(); !slices.Equal(got, []string{"b: all values gave the same acc", "There are too few trials to tell the best value of a"}) {
 		t.Errorf("the effects are %q", got)
 	}
 	c = conclusionOf(t, "method: grid\n", []results.Row{finishedRow(0.8, "a", int64(1), "seed", int64(1)), finishedRow(0.8, "a", int64(1), "seed", int64(2)), finishedRow(0.7, "a", int64(2))})
@@ -285,7 +285,7 @@ func TestEffectsOfStoppedTrials(t *testing.T) {
 		rows = append(rows, r)
 	}
 	c := conclusionOf(t, "method: random\nrun_cap: 20\n", rows)
-	if got := c.EffectSentences(); !slices.Equal(got, []string{"There are too few trials to tell the effect of lr, optimizer"}) || c.CommonStepColumn() != "acc.at(3)" {
+	if got := c.EffectSentences(); !slices.Equal(got, []string{"There are too few trials to tell the best value of optimizer", "There are too few trials to tell the effect of lr"}) || c.CommonStepColumn() != "acc.at(3)" {
 		t.Errorf("the whole trainings say %q; all can be compared by %s", got, c.CommonStepColumn())
 	}
 	c.CompareAtCommonStep(values)

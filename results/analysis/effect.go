@@ -37,11 +37,12 @@ type Effect struct {
 	PartName string  `json:"for,omitempty"`
 	Levels   []Level `json:"levels"`
 
-	allLevelsEqual   bool   // all levels gave the same result
-	winnerLevel      string // the level of the best configuration, if it contradicts the average
-	basis            string // what the interval is based on, unless that is repeated seeds
-	constants        string // the values of changed constants for which it holds
-	onlyInBestValues bool   // the last values of the trials do not show the difference
+	differenceBound  float64 // no two levels differ by more, in the units of the trials; NaN if it is unknown
+	allLevelsEqual   bool    // all levels gave the same result
+	winnerLevel      string  // the level of the best configuration, if it contradicts the average
+	basis            string  // what the interval is based on, unless that is repeated seeds
+	constants        string  // the values of changed constants for which it holds
+	onlyInBestValues bool    // the last values of the trials do not show the difference
 	// The level Better has configurationCount configurations, of which infeasibleCount violate a metric constraint.
 	infeasibleCount, configurationCount int
 }
@@ -68,7 +69,7 @@ func sampleInTrialOrder(all []*Configuration) []*Configuration {
 	return list
 }
 
-// estimateEffects estimates the effect of each parameter, the largest first, and lists the parameters about which the trials show nothing.
+// estimateEffects estimates the effect of each parameter, the largest first, and lists the parameters for which none was found.
 func (c *Conclusion) estimateEffects(winner *Configuration) {
 	latest, constants := spec.SelectLatest(c.file.ChangedConstants, c.Configurations, func(s *Configuration) sweeps.Params { return s.Params })
 	tried := sampleInTrialOrder(latest)
@@ -86,8 +87,9 @@ func (c *Conclusion) estimateEffects(winner *Configuration) {
 		comparisons += len(f.Labels) * (len(f.Labels) - 1) / 2
 	}
 	c.Adaptive = c.Adaptive || c.looksAdaptive(factors, tried)
+	meaningful := c.smallestMeaningfulEffect(list)
 	for _, f := range factors {
-		e := Effect{Parameter: f.Name, Difference: NullFloat(math.NaN()), CI: NullFloat(math.NaN()), Levels: []Level{}, constants: constants}
+		e := Effect{Parameter: f.Name, Difference: NullFloat(math.NaN()), CI: NullFloat(math.NaN()), Levels: []Level{}, constants: constants, differenceBound: math.NaN()}
 		for i, label := range f.Labels {
 			level := Level{Label: label, Best: f.bestAtLevel(i).Mean, Count: len(f.levels[i])}
 			means := make([]float64, level.Count)
@@ -103,7 +105,11 @@ func (c *Conclusion) estimateEffects(winner *Configuration) {
 			c.setLargestDifference(&e, f, comparisons, winner)
 		}
 		e.Sentence = c.effectSentence(&e)
-		if e.Sentence == "" {
+		switch {
+		case e.Sentence != "":
+		case e.differenceBound < meaningful:
+			c.NoEffectParams = append(c.NoEffectParams, f.Name)
+		default:
 			c.UnclearParams = append(c.UnclearParams, f.Name)
 		}
 		if e.Sentence != "" || e.SettledOn != "" || len(f.Labels) > 1 {
@@ -113,6 +119,20 @@ func (c *Conclusion) estimateEffects(winner *Configuration) {
 	slices.SortStableFunc(c.Effects, func(a, b Effect) int {
 		return cmp.Or(cmp.Compare(min(len(b.Sentence), 1), min(len(a.Sentence), 1)), cmp.Compare(b.Difference, a.Difference))
 	})
+}
+
+// smallestMeaningfulEffect returns a third of the standard deviation of the trials' results. A smaller difference between two levels explains
+// less than 3% of their variance. It returns 0 if trials were stopped early, because the survivors of good and bad levels are alike.
+func (c *Conclusion) smallestMeaningfulEffect(list []*Configuration) float64 {
+	if c.StoppedEarly > 0 && !c.AllStoppedEarly {
+		return 0
+	}
+	var values []float64
+	for _, s := range list {
+		values = append(values, s.values...)
+	}
+	_, sd, _ := results.MeanWithInterval(values)
+	return sd / 3
 }
 
 // IsFullFactorial reports whether the results come from a grid of several parameters in which all values of a parameter have equally many
@@ -137,9 +157,12 @@ func (c *Conclusion) IsFullFactorial() bool {
 func (c *Conclusion) setLargestDifference(e *Effect, f *Factor, comparisons int, winner *Configuration) {
 	var largest Estimate
 	better, worse := -1, -1
+	var bounds []float64
 	for a := range f.Labels {
 		for b := range a {
-			if d := f.Difference(a, b); d.isSignificant(comparisons) && math.Abs(d.Value) > math.Abs(largest.Value) {
+			d := f.Difference(a, b)
+			bounds = append(bounds, math.Abs(d.Value)+d.HalfWidth(1)) // all pairs must pass, so no correction is needed
+			if d.isSignificant(comparisons) && math.Abs(d.Value) > math.Abs(largest.Value) {
 				largest = d
 				better = a
 				worse = b
@@ -148,6 +171,9 @@ func (c *Conclusion) setLargestDifference(e *Effect, f *Factor, comparisons int,
 				}
 			}
 		}
+	}
+	if bounds != nil {
+		e.differenceBound = slices.Max(bounds)
 	}
 	// loses reports whether level a is significantly worse than level b with some values of the other parameters.
 	loses := func(a, b, among int) bool {
@@ -230,7 +256,7 @@ func (c *Conclusion) effectCaveats(e *Effect) (text string) {
 		text += " (across " + e.basis + ")"
 	}
 	if e.Step > 0 {
-		text += fmt.Sprintf(" at step %d, which shows only early progress", e.Step)
+		text += earlyStepCaveat(e.Step)
 	}
 	switch {
 	case e.winnerLevel != "" && e.Interacts:
@@ -249,15 +275,61 @@ func (c *Conclusion) effectCaveats(e *Effect) (text string) {
 	return text
 }
 
-// EffectSentences returns the sentences about effects, and one for the parameters about which the trials show nothing.
+func earlyStepCaveat(step int64) string {
+	return fmt.Sprintf(" at step %d, which shows only early progress", step)
+}
+
+// EffectSentences returns the sentences about effects, followed by those about the parameters for which none was found.
 func (c *Conclusion) EffectSentences() (sentences []string) {
 	for _, e := range c.Effects {
 		if e.Sentence != "" {
 			sentences = append(sentences, e.Sentence)
 		}
 	}
-	if len(c.UnclearParams) > 0 && !c.Adaptive {
-		sentences = append(sentences, "There are too few trials to tell the effect of "+c.namer.labels.OfList(strings.Join(c.UnclearParams, ", ")))
+	return append(sentences, c.effectNotes()...)
+}
+
+// effectNotes returns the sentences about the parameters that have no meaningful effect, and about those that need more trials.
+func (c *Conclusion) effectNotes() (notes []string) {
+	if c.Adaptive {
+		return nil
 	}
-	return sentences
+	list := func(names []string) string { return c.namer.labels.OfList(strings.Join(names, ", ")) }
+	if _, names := c.splitByProvenImportance(c.NoEffectParams); names != nil {
+		bound, caveat := 0.0, ""
+		for _, part := range c.PartsOrSelf() {
+			for _, e := range part.Effects {
+				if !slices.Contains(names, e.Parameter) {
+					continue
+				}
+				bound = max(bound, e.differenceBound)
+				if e.Step > 0 {
+					caveat = earlyStepCaveat(e.Step)
+				}
+			}
+		}
+		metric, factor := c.namer.labels.Of(c.Metric)
+		notes = append(notes, fmt.Sprintf("No effect was found for %s: the mean %s differs by at most %s between values%s",
+			list(names), metric, results.FormatDigits(factor*bound, 2), caveat))
+	}
+	proven, unproven := c.splitByProvenImportance(c.UnclearParams)
+	if proven != nil {
+		notes = append(notes, "There are too few trials to tell the best value of "+list(proven))
+	}
+	if unproven != nil {
+		notes = append(notes, "There are too few trials to tell the effect of "+list(unproven))
+	}
+	return notes
+}
+
+// splitByProvenImportance separates the parameters whose importance proves an effect that no pair of levels shows, such as an interaction.
+func (c *Conclusion) splitByProvenImportance(names []string) (proven, unproven []string) {
+	for _, name := range names {
+		if slices.ContainsFunc(c.Importances().Parameters, func(p Importance) bool { return p.Parameter == name && p.Low > 0 }) {
+			proven = append(proven, name)
+		} else {
+			unproven = append(unproven, name)
+		}
+	}
+	return proven, unproven
 }

@@ -63,28 +63,39 @@ func (c *Conclusion) joinParts() {
 	}
 }
 
-// mergeEffectsOfParts collects the effects of the parts. A parameter is unclear if no part shows anything about it.
+// mergeEffectsOfParts collects the effects of the parts. A parameter for which no part shows an effect is unclear, unless
+// all parts exclude one.
 func (c *Conclusion) mergeEffectsOfParts() {
 	if c.Parts == nil {
 		return
 	}
 	c.Effects = []Effect{}
-	c.UnclearParams = nil
+	var names []string
 	for _, part := range c.Parts[:min(len(c.Parts), maxParts)] {
 		for _, e := range part.Effects {
 			e.PartName = part.PartName
 			e.Sentence = part.effectSentence(&e)
 			c.Effects = append(c.Effects, e)
 		}
-		for _, name := range part.UnclearParams {
-			if !slices.Contains(c.UnclearParams, name) {
-				c.UnclearParams = append(c.UnclearParams, name)
+		for _, name := range slices.Concat(part.UnclearParams, part.NoEffectParams) {
+			if !slices.Contains(names, name) {
+				names = append(names, name)
 			}
 		}
 	}
-	c.UnclearParams = slices.DeleteFunc(c.UnclearParams, func(name string) bool {
-		return slices.ContainsFunc(c.Effects, func(e Effect) bool { return e.Parameter == name && e.Sentence != "" })
-	})
+	c.UnclearParams, c.NoEffectParams = nil, nil
+	for _, name := range names {
+		mayHaveEffect := func(part *Conclusion) bool {
+			return slices.Contains(part.VaryingParams, name) && !slices.Contains(part.NoEffectParams, name)
+		}
+		switch {
+		case slices.ContainsFunc(c.Effects, func(e Effect) bool { return e.Parameter == name && e.Sentence != "" }):
+		case slices.ContainsFunc(c.Parts, mayHaveEffect):
+			c.UnclearParams = append(c.UnclearParams, name)
+		default:
+			c.NoEffectParams = append(c.NoEffectParams, name)
+		}
+	}
 }
 
 // maxParts limits the parts that the text covers.
