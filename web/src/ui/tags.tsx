@@ -2,7 +2,7 @@
 
 import { useState } from 'preact/hooks'
 import { decodeTrialNumber, sweepApiPath } from '../api/paths'
-import { postAndDispatchChanged } from '../api/requests'
+import { RefusedError, postAndDispatchChanged } from '../api/requests'
 import { type TrialRow } from '../api/trials'
 import { ErrorMessage } from './components'
 
@@ -49,55 +49,95 @@ export function StarButton({
   )
 }
 
-// TagsAndNoteForm shows the tags and the note of a trial, and edits them if onSaved is given.
+// Draft is the text of a field that the user has edited, and the text that the edit began with.
+interface Draft {
+  original: string
+  text: string
+}
+
+function edit(draft: Draft | null, stored: string, text: string): Draft | null {
+  return text === stored ? null : { original: draft?.original ?? stored, text }
+}
+
+const splitTags = (text = ''): string[] => text.split(/[\s,]+/).filter(Boolean)
+
+// TagsAndNoteForm shows the tags and the note of a trial, and edits them if reload is given. It sends only what the
+// user has changed, so that it keeps the changes of other tabs.
 export function TagsAndNoteForm({
   sweep,
   trial,
-  onSaved,
+  reload,
 }: {
   sweep: string
   trial: TrialRow
-  onSaved: (() => Promise<unknown>) | undefined
+  reload: (() => Promise<unknown>) | undefined
 }) {
-  const [draft, setDraft] = useState<{ tags: string; note: string } | null>(null) // null while nothing is edited
+  const [tags, setTags] = useState<Draft | null>(null)
+  const [note, setNote] = useState<Draft | null>(null)
   const [error, setError] = useState('')
-  const old = trial.tags ?? []
-  const shown = draft ?? { tags: old.join(' '), note: trial.note ?? '' }
-  if (!onSaved)
-    return shown.tags || shown.note ? <p class="about">{[shown.tags, shown.note].filter(Boolean).join(' – ')}</p> : null
-  const save = async (e: Event) => {
-    e.preventDefault()
-    const tags = shown.tags.split(/[\s,]+/).filter(Boolean)
+  const storedTags = (trial.tags ?? []).join(' ')
+  const storedNote = trial.note ?? ''
+  if (!reload)
+    return storedTags || storedNote ? <p class="about">{[storedTags, storedNote].filter(Boolean).join(' – ')}</p> : null
+  const save = async (previousNote: string | undefined) => {
+    const [before, after] = [splitTags(tags?.original), splitTags(tags?.text)]
+    const add = after.filter((t) => !before.includes(t))
+    const remove = before.filter((t) => !after.includes(t))
+    const change = { indices: [trial.index], add, remove, note: note?.text, previous_note: previousNote }
+    setError('')
     try {
-      await postAndDispatchChanged(`${sweepApiPath(sweep)}/tag`, {
-        indices: [trial.index],
-        add: tags,
-        remove: old.filter((t) => !tags.includes(t)),
-        note: shown.note,
-      })
-      await onSaved()
-      setDraft(null)
-      setError('')
+      if (note || add.length + remove.length > 0) await postAndDispatchChanged(`${sweepApiPath(sweep)}/tag`, change)
+      await reload()
+      setTags(null)
+      setNote(null)
     } catch (e) {
+      if (e instanceof RefusedError && e.status === 409) await reload()
       setError((e as Error).message)
     }
   }
+  const hasConflict = note && storedNote !== note.original && storedNote !== note.text
+  const discardNote = () => {
+    setNote(null)
+    setError('')
+  }
   return (
-    <form class="marks" onSubmit={(e) => void save(e)}>
+    <form
+      class="marks"
+      onSubmit={(e) => {
+        e.preventDefault()
+        void save(note?.original)
+      }}
+    >
       <label>
         Tags{' '}
-        <input type="text" value={shown.tags} onInput={(e) => setDraft({ ...shown, tags: e.currentTarget.value })} />
+        <input
+          type="text"
+          value={tags?.text ?? storedTags}
+          onInput={(e) => setTags(edit(tags, storedTags, e.currentTarget.value))}
+        />
       </label>
       <label>
         Note{' '}
         <input
           type="text"
           class="long"
-          value={shown.note}
-          onInput={(e) => setDraft({ ...shown, note: e.currentTarget.value })}
+          value={note?.text ?? storedNote}
+          onInput={(e) => setNote(edit(note, storedNote, e.currentTarget.value))}
         />
       </label>
-      {draft && <button class="main">Save</button>}
+      {hasConflict ? (
+        <p class="about warning" role="alert">
+          While you were editing, the note was {storedNote ? `changed to “${storedNote}”` : 'deleted'}.{' '}
+          <button type="button" onClick={() => void save(storedNote)}>
+            Save my note
+          </button>{' '}
+          <button type="button" onClick={discardNote}>
+            Discard my note
+          </button>
+        </p>
+      ) : (
+        (tags || note) && <button class="main">Save</button>
+      )}
       {error && <ErrorMessage error={error} />}
     </form>
   )
