@@ -87,7 +87,7 @@ func forwardIfCoordinatorRuns(dir string, records *web.Server) http.Handler {
 				records.ServeHTTP(w, r)
 				return
 			}
-			w.WriteHeader(http.StatusBadGateway)
+			web.WriteUnavailable(w, r, err)
 		}
 		proxy.ServeHTTP(w, r)
 	})

@@ -64,7 +64,12 @@ func RequireKey(key, addr string, next http.Handler) http.Handler {
 	})
 }
 
-// WriteUnavailable responds to a request that a proxy could not pass on.
-func WriteUnavailable(w http.ResponseWriter, _ *http.Request, err error) {
+// WriteUnavailable responds to a request that a proxy could not pass on. A browser that opens a page gets text, and tries again.
+func WriteUnavailable(w http.ResponseWriter, r *http.Request, err error) {
+	if r.Method == http.MethodGet && strings.Contains(r.Header.Get("Accept"), "text/html") {
+		w.Header().Set("Refresh", "3")
+		http.Error(w, "The coordinator is not responding. This page reloads automatically.\n\n"+messageWithoutClass(err), http.StatusServiceUnavailable)
+		return
+	}
 	writeError(w, http.StatusServiceUnavailable, messageWithoutClass(err))
 }

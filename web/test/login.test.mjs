@@ -127,3 +127,19 @@ test('Log out is not offered to the account on loopback, or under swath ui', asy
     assert.equal(await button(page, 'Log out').count(), 0, link)
   }
 })
+
+test('under swath ui, a page that is reloaded while the coordinator is down says so, and comes back', async (t) => {
+  const laptop = ['--home', join(makeTempDir(), 'home')]
+  runSwath(['login', createToken('viewer', '--name', 'emil'), ...laptop])
+  const ui = startSwath(['ui', '--no-browser', '--http', '127.0.0.1:0', ...laptop])
+  t.after(() => ui.stop())
+  const page = await open(t, await ui.waitForOutput(/(http:\S+#key=\S+)\s/))
+  await region(page, 'Sweeps').waitFor()
+
+  await coordinator.stop()
+  await page.reload()
+  assert.match(await page.locator('body').innerText(), /^The coordinator is not responding/)
+  const http = `0.0.0.0:${new URL(baseURL).port}`
+  coordinator = startSwath(['coordinator', ...home, '--listen', '0.0.0.0:0', '--http', http])
+  await region(page, 'Sweeps').waitFor()
+})
