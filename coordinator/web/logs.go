@@ -3,10 +3,13 @@ package web
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"strings"
+	"unicode/utf8"
 
 	"swath/coordinator"
+	"swath/sweeps"
 )
 
 // serveLog sends what an attempt has printed so far.
@@ -27,15 +30,42 @@ type logEvent struct {
 	Attempt int    `json:"attempt"`
 	Stream  string `json:"stream"`
 	Text    string `json:"text"`
+	// Begins says that the text replaces the earlier text of its stream, as at the start of a new attempt.
+	Begins bool `json:"begins,omitempty"`
 }
 
+// followLog sends the output of a trial until ctx is done. Attempt 0 is whichever is the latest.
 func followLog(ctx context.Context, c *coordinator.Coordinator, trial string, attempt int, out *eventStream) {
-	err := c.ReadLog(ctx, trial, attempt, 0, true, func(attempt int, name string, data []byte) bool {
-		b, err := json.Marshal(logEvent{attempt, name, strings.ToValidUTF8(string(data), "\uFFFD")})
-		return err == nil && out.send("log", b) == nil
-	})
-	if err != nil && ctx.Err() == nil {
-		b, _ := json.Marshal(errorResponse{messageWithoutClass(err)}) // a string always encodes
-		_ = out.send("log-error", b)                                  // the tab may have gone
+	send := func(event string, v any) bool {
+		b, err := json.Marshal(v) // it replaces invalid UTF-8
+		return err == nil && out.send(event, b) == nil
 	}
+	incomplete := map[string][]byte{} // by stream
+	err := c.WatchLog(ctx, trial, attempt, func(chunk coordinator.LogChunk) bool {
+		data := chunk.Data
+		if !chunk.IsFirst {
+			data = append(incomplete[chunk.Stream], data...)
+		}
+		data, incomplete[chunk.Stream] = splitIncompleteRune(data)
+		return send("log", logEvent{chunk.Attempt, chunk.Stream, string(data), chunk.IsFirst})
+	})
+	if ctx.Err() != nil { // the removal of the sweep also ends the stream, and the tab has to learn of it
+		sweep, _, isByIndex := strings.Cut(trial, "/")
+		if _, err = c.SweepRecord(sweeps.SweepID(sweep)); !isByIndex || !errors.Is(err, sweeps.ErrNotFound) {
+			return
+		}
+	}
+	if err != nil {
+		send("log-error", errorResponse{messageWithoutClass(err)})
+	}
+}
+
+// splitIncompleteRune separates the bytes at the end that are only the beginning of a character.
+func splitIncompleteRune(data []byte) (complete, rest []byte) {
+	for i := max(0, len(data)-utf8.UTFMax+1); i < len(data); i++ {
+		if !utf8.FullRune(data[i:]) {
+			return data[:i], data[i:]
+		}
+	}
+	return data, nil
 }

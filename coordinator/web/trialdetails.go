@@ -9,6 +9,7 @@ import (
 	"swath/coordinator"
 	"swath/results"
 	"swath/sweeps"
+	"swath/sweeps/spec"
 )
 
 // trialDetails are the data of a trial.
@@ -72,25 +73,33 @@ func (s *Server) serveTrialDetails(w http.ResponseWriter, r *http.Request, c *co
 	if err != nil {
 		return err
 	}
-	d, err := s.datasets.get(c, string(t.Sweep))
+	sw, file, err := readSweepAndFile(c, t.Sweep)
 	if err != nil {
 		return err
 	}
-	complete, err := c.WithAllMetrics(d.sweep, t)
+	annotations, err := c.Annotations(sw.ID)
 	if err != nil {
 		return err
 	}
-	row := results.FromTrial(complete, results.ObjectivesOf(d.file), time.Now())
-	row.Tags, row.Note = d.annotations[t.Index].Tags, d.annotations[t.Index].Note
+	complete, err := c.WithAllMetrics(sw, t)
+	if err != nil {
+		return err
+	}
+	row := results.FromTrial(complete, results.ObjectivesOf(file), time.Now())
+	row.Tags, row.Note = annotations[t.Index].Tags, annotations[t.Index].Note
 	out.Trial = &row
-	out.Class = row.Class
-	out.Error = row.Error
-	out.Labels = labelsOf(d.file)
+	if t.State.Terminal() { // otherwise the outcome is that of an earlier attempt
+		out.Class, out.Error = row.Class, row.Error
+	}
+	out.Labels = labelsOf(file)
 	if out.Command, err = c.TrialCommand(ctx, t); err != nil {
 		return err
 	}
 
 	latest := sweeps.PastAttempt{Attempt: t.Attempt, WorkerName: t.WorkerName, Started: t.Started, Ended: t.Ended, Outcome: t.Outcome}
+	if t.State == sweeps.TrialRunning {
+		latest.Outcome = sweeps.Outcome{}
+	}
 	if t.Attempt > 0 {
 		out.Attempts = append(out.Attempts, attemptOf(latest))
 	}
@@ -98,19 +107,19 @@ func (s *Server) serveTrialDetails(w http.ResponseWriter, r *http.Request, c *co
 		out.Attempts = append(out.Attempts, attemptOf(t.Past[i]))
 	}
 
-	all, catalog, epochMetrics, err := c.AllMetricsOf(d.sweep, t)
+	all, catalog, epochMetrics, err := c.AllMetricsOf(sw, t)
 	if err != nil {
 		return err
 	}
-	out.stepUnits = stepUnitsOf(epochMetrics, d.file)
+	out.stepUnits = stepUnitsOf(epochMetrics, file)
 	for _, m := range catalog {
 		at := len(out.Metrics)
-		if m.Name == d.file.Objective.Name {
+		if m.Name == file.Objective.Name {
 			at = 0
 		}
 		out.Metrics = slices.Insert(out.Metrics, at, metric{m.Name, all[m.Name].Count, m.Kind, results.Number(all[m.Name].Last)})
 	}
-	if out.AtBest, err = metricsAtBestStep(c, t, row, d.file.Objective.Name); err != nil {
+	if out.AtBest, err = metricsAtBestStep(c, t, row, file.Objective.Name); err != nil {
 		return err
 	}
 
@@ -129,6 +138,16 @@ func (s *Server) serveTrialDetails(w http.ResponseWriter, r *http.Request, c *co
 		}
 	}
 	return writeJSON(w, out)
+}
+
+// readSweepAndFile reads a sweep and its current file. A cached dataset may be from before an edit.
+func readSweepAndFile(c *coordinator.Coordinator, nameOrID sweeps.SweepID) (*sweeps.Sweep, *spec.Spec, error) {
+	sw, err := c.SweepRecord(nameOrID)
+	if err != nil {
+		return nil, nil, err
+	}
+	file, err := spec.ParseSweep(sw)
+	return sw, file, err
 }
 
 // metricsAtBestStep returns the values that the other metrics had when the objective was best.

@@ -1,88 +1,76 @@
 // The page of a trial: its parameters, metrics, output, artifacts and attempts, and the reasons for its state.
 
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { useLayoutEffect, useState } from 'preact/hooks'
 import { type ProgressUpdate, useEventStream } from '../api/events'
 import { queryString, sweepApiPath } from '../api/paths'
-import { getJsonWhenOnline, postAndDispatchChanged, userMayChangeSweepOf } from '../api/requests'
+import { RefusedError, getJsonWhenOnline, postAndDispatchChanged, userMayChangeSweepOf } from '../api/requests'
 import { delayBackgroundRequests, useThrottledRequest } from '../api/throttle'
 import { type TrialDetails, type TrialRow, hasEnded, isMeasured, parseNumberOrNaN } from '../api/trials'
-import { withUrlPrefix } from '../api/urlprefix'
-import { checkpointStep, displayFactorOf, labelOf, setLabels } from '../trials/labels'
-import { ErrorMessage, NameValueList, TrialStateBadge, useRerenderOnInterval } from '../ui/components'
+import { displayFactorOf, labelOf, setLabels } from '../trials/labels'
+import { ErrorMessage, NameValueList, TrialStateBadge } from '../ui/components'
 import { ConfirmButton } from '../ui/confirm'
 import { copyText } from '../ui/copy'
-import {
-  flattenParameters,
-  formatBytes,
-  formatDuration,
-  formatNumber,
-  formatParameterValue,
-  formatTimestamp,
-  secondsSince,
-} from '../ui/format'
+import { flattenParameters, formatDuration, formatNumber, formatParameterValue } from '../ui/format'
+import { Link } from '../ui/link'
 import { Page } from '../ui/page'
 import { RerunButton } from '../ui/rerun'
 import { StarButton, TagsAndNoteForm } from '../ui/tags'
+import { useUrlParam } from '../ui/url'
 import { SweepOwner } from '../ui/users'
 import { TrialArtifacts } from '../views/artifacts'
 import { MetricCharts, SystemUsageCharts } from '../views/metrics'
 import { ModelDownload } from '../views/winner'
+import { TrialHistory } from './trialhistory'
+import { type LogEvent, TrialOutput, noOutput, withLogEvent } from './trialoutput'
 
-interface OutputChunk {
-  attempt: number
-  stream: string
-  text: string
-}
-
-const maxOutputLength = 2_000_000 // characters that are kept in the page
-
-export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
-  const [trial, setTrial] = useState<TrialDetails | null>(null)
-  const [error, setError] = useState('')
-  const [attempt, setAttempt] = useState(0)
-  const [output, setOutput] = useState<OutputChunk[]>([])
-  const [reloadKey, setReloadKey] = useState(0)
+// useTrial follows a trial and the output of one of its attempts.
+function useTrial(sweep: string, index: number, attempt: string) {
+  const [{ trial, error }, setLoaded] = useState<{ trial?: TrialDetails | undefined; error?: Error }>({})
+  const [output, setOutput] = useState(noOutput)
+  const [owner, setOwner] = useState<string>()
+  const [latestEvent, setLatestEvent] = useState<unknown>() // that may have changed the trial
   const load = () =>
     getJsonWhenOnline<TrialDetails>(`${sweepApiPath(sweep)}/trials/${index}`).then(
-      (t) => {
-        setLabels(t.labels, [t])
-        setTrial(t)
-        setError('')
+      (trial) => {
+        setLabels(trial.labels, [trial])
+        setLoaded({ trial })
       },
-      (e: Error) => setError(e.message),
+      (error: Error) => setLoaded((old) => ({ trial: isNotFound(error) ? undefined : old.trial, error })),
     )
-  const [changeCount, setChangeCount] = useState(0)
-  const [owner, setOwner] = useState<string>()
-  useThrottledRequest(() => load().then(() => setReloadKey((n) => n + 1)), [changeCount], 50, 'points')
-  useEffect(() => setOutput([]), [sweep, index, attempt])
-  const renewed = useRef(false) // whether the stream sends the output from its beginning
-  const connection = useEventStream(
-    '/api/events' + queryString({ sweep, log: `${sweep}/${index}`, attempt: attempt || undefined }),
-    {
-      hello: () => {
-        renewed.current = true
-      },
-      again: () => setChangeCount((n) => n + 1),
-      sweep: (data) => {
-        const p = data as ProgressUpdate
-        delayBackgroundRequests(p.rest, p.ended)
-        setOwner(p.sweep.by)
-        const mine = [...p.running, ...(p.ended ?? [])].some((r) => r.index === index)
-        // The page may have missed the message with its end.
-        if (mine || !p.ended || open.current) setChangeCount((n) => n + 1)
-      },
-      log: (data) => {
-        const first = renewed.current
-        renewed.current = false
-        setOutput((old) => trimOldestOutput([...(first ? [] : old), data as OutputChunk]))
-      },
+  useThrottledRequest(load, [latestEvent], 50, 'points')
+  useLayoutEffect(() => setOutput(noOutput), [attempt])
+  const connection = useEventStream('/api/events' + queryString({ sweep, log: `${sweep}/${index}`, attempt }), {
+    again: setLatestEvent,
+    sweep: (data) => {
+      const update = data as ProgressUpdate
+      delayBackgroundRequests(update.rest, update.ended)
+      setOwner(update.sweep.by)
+      setLatestEvent(update)
     },
-  )
-  useRerenderOnInterval()
+    log: (data) => setOutput((old) => withLogEvent(old, data as LogEvent)),
+    'log-error': (data) => {
+      setOutput((old) => ({ ...old, error: (data as { error: string }).error }))
+      setLatestEvent(data) // the sweep may have been removed
+    },
+  })
+  return { trial, error, output, owner, connection, load }
+}
 
-  const t = trial?.trial
-  const open = useRef(false) // whether the trial runs or waits, as far as the page knows
-  open.current = t !== null && t !== undefined && !hasEnded(t.state)
+const isNotFound = (error: Error): boolean => error instanceof RefusedError && error.status === 404
+
+function NoTrial({ error }: { error: Error | undefined }) {
+  if (!error) return <p class="empty">Loading…</p>
+  if (!isNotFound(error)) return <ErrorMessage error={error.message} />
+  return (
+    <p class="empty" role="alert">
+      This trial does not exist, or its sweep was removed. <Link to="/">All sweeps</Link>
+    </p>
+  )
+}
+
+export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
+  const [attempt, setAttempt] = useUrlParam('attempt', '')
+  const { trial, error, output, owner, connection, load } = useTrial(sweep, index, attempt)
   const path: [string, string][] = [
     [sweep, `/sweep/${encodeURIComponent(sweep)}`],
     [`trial ${index}`, `/sweep/${encodeURIComponent(sweep)}/${index}`],
@@ -90,15 +78,18 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
   if (!trial)
     return (
       <Page breadcrumbs={path} connection={connection}>
-        {error ? <ErrorMessage error={error} /> : <p class="empty">Loading…</p>}
+        <NoTrial error={error} />
       </Page>
     )
+  const t = trial.trial
   const state = t?.state
-  const objective = Object.keys(t?.best ?? {})[0]
+  const objective = trial.metrics.find((m) => t && m.name in t.best)?.name
   const ended = state && hasEnded(state)
   const stopped = state === 'finished' && trial.class === 'stopped'
   const measured = trial.metrics.filter(isMeasured)
   const settings = trial.metrics.filter((m) => m.kind === 'setting')
+  // The curves of a trial that has ended are not loaded again for every event of its sweep.
+  const curvesKey = ended ? JSON.stringify([trial.attempts, trial.metrics, trial.labels]) : trial
   const editable = connection.editable && userMayChangeSweepOf(owner)
   return (
     <Page
@@ -157,7 +148,7 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
             {trial.error}
           </p>
         )}
-        {t && <TagsAndNoteForm sweep={sweep} trial={t} onSaved={editable ? load : undefined} />}
+        {t && <TagsAndNoteForm sweep={sweep} trial={t} reload={editable ? load : undefined} />}
       </section>
       <div class="answer two">
         {t && (
@@ -175,7 +166,7 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
             )}
           </section>
         )}
-        {t && measured.length > 0 && (
+        {t && (measured.length > 0 || trial.checkpoints.length > 0) && (
           <section>
             <h2>Results</h2>
             <TrialResultsTable
@@ -188,7 +179,7 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
               sweep={sweep}
               index={index}
               metric={Object.keys(t.best).length === 1 ? objective : undefined}
-              reloadKey={`${reloadKey} ${state}`}
+              reloadKey={trial}
             />
           </section>
         )}
@@ -197,17 +188,18 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
         sweep={sweep}
         metrics={measured.filter((m) => m.kind === 'curve').map((m) => m.name)}
         indices={[index]}
-        reloadKey={reloadKey}
+        reloadKey={curvesKey}
         initialCount={6}
       />
-      <SystemUsageCharts sweep={sweep} series={trial.machine} indices={[index]} reloadKey={reloadKey} />
-      <TrialArtifacts sweep={sweep} index={index} reloadKey={reloadKey} />
+      <SystemUsageCharts sweep={sweep} series={trial.machine} indices={[index]} reloadKey={curvesKey} />
+      <TrialArtifacts sweep={sweep} index={index} reloadKey={trial} />
       <TrialOutput
-        chunks={output}
-        attempts={trial.attempts.length}
+        sweep={sweep}
+        index={index}
+        details={trial}
+        output={output}
         attempt={attempt}
         onAttemptChange={setAttempt}
-        href={`${sweepApiPath(sweep)}/log/${index}${queryString({ attempt: attempt || undefined })}`}
       />
       {trial.command && (
         <section>
@@ -220,69 +212,10 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
           <pre>{trial.command}</pre>
         </section>
       )}
-      <section>
-        <h2>Attempts</h2>
-        {trial.attempts.length > 0 && (
-          <div class="scroll">
-            <table class="list">
-              <thead>
-                <tr>
-                  <th>attempt</th>
-                  <th>worker</th>
-                  <th>started</th>
-                  <th>time</th>
-                  <th>result</th>
-                </tr>
-              </thead>
-              <tbody>
-                {trial.attempts.map((a) => (
-                  <tr key={a.attempt}>
-                    <td>{a.attempt}</td>
-                    <td>{a.worker}</td>
-                    <td>{a.started ? formatTimestamp(a.started) : '–'}</td>
-                    <td>{a.started ? formatDuration(secondsSince(a.started, a.ended)) : '–'}</td>
-                    <td title={a.message}>
-                      {!a.ended
-                        ? 'running'
-                        : stopped && a === trial.attempts[0]
-                          ? 'stopped early'
-                          : a.message || a.class}
-                    </td>
-                  </tr>
-                ))}
-              </tbody>
-            </table>
-          </div>
-        )}
-        <h3>History</h3>
-        <ul class="plain">
-          {withoutRepetitions(trial.explained).map((s, i) => (
-            <li key={i}>{s}</li>
-          ))}
-        </ul>
-        {trial.checkpoints.length > 0 && (
-          <p class="quiet">
-            Checkpoints: {trial.checkpoints.map((k) => `${checkpointStep(k.step)} (${formatBytes(k.size)})`).join(', ')}
-          </p>
-        )}
-      </section>
-      {error && <ErrorMessage error={error} />}
+      <TrialHistory details={trial} stopped={stopped} />
+      {error && <ErrorMessage error={error.message} />}
     </Page>
   )
-}
-
-// withoutRepetitions drops the lines of a trial's explanation that the page shows elsewhere: its attempts, and its
-// latest command. What several attempts ran differently stays under their numbers.
-function withoutRepetitions(lines: string[]): string[] {
-  const latestCommand = lines.findIndex((line) => line.startsWith('  command: '))
-  const hasSeveralRuns = lines.filter((line) => line.startsWith('  command: ')).length > 1
-  return lines.flatMap((line, i) => {
-    const attempt = /^attempt \d+/.exec(line)?.[0]
-    const isQueued = line.includes(': queued for a slot') // the table does not say so
-    if (attempt && !isQueued) return hasSeveralRuns && lines[i + 1]?.startsWith('  ') ? [`${attempt}:`] : []
-    const isPlainEnd = /^it finished on worker \S+( \(attempt \d+\))?$/.test(line)
-    return i === latestCommand || isPlainEnd || (line === '  ran the same' && !hasSeveralRuns) ? [] : [line]
-  })
 }
 
 // TrialResultsTable lists the last value of each metric, its best value if that is another one, and its value where the
@@ -332,91 +265,4 @@ function TrialResultsTable({
       </table>
     </div>
   )
-}
-
-// trimOldestOutput drops the beginning of an output that is too long for a page. A link leads to the whole output.
-function trimOldestOutput(chunks: OutputChunk[]): OutputChunk[] {
-  let size = chunks.reduce((n, p) => n + p.text.length, 0)
-  let from = 0
-  while (size > maxOutputLength && from < chunks.length - 1) size -= chunks[from++]!.text.length
-  return chunks.slice(from)
-}
-
-function TrialOutput({
-  chunks,
-  attempts,
-  attempt,
-  onAttemptChange,
-  href,
-}: {
-  chunks: OutputChunk[]
-  attempts: number
-  attempt: number
-  onAttemptChange(attempt: number): void
-  href: string
-}) {
-  const box = useRef<HTMLPreElement>(null)
-  const stay = useRef(true)
-  useEffect(() => {
-    if (stay.current && box.current) box.current.scrollTop = box.current.scrollHeight
-  }, [chunks])
-  return (
-    <section>
-      <header class="head">
-        <h2>Output</h2>
-        <div class="controls">
-          {attempts > 1 && (
-            <label class="select">
-              <span>attempt</span>
-              <select value={attempt} onChange={(e) => onAttemptChange(Number(e.currentTarget.value))}>
-                <option value={0}>latest</option>
-                {Array.from({ length: attempts - 1 }, (_, i) => (
-                  <option key={i} value={attempts - 1 - i}>
-                    {attempts - 1 - i}
-                  </option>
-                ))}
-              </select>
-            </label>
-          )}
-          <a href={withUrlPrefix(href)}>Download</a>
-        </div>
-      </header>
-      {chunks.length === 0 ? (
-        <p class="empty">No output{attempts ? '' : ' yet'}.</p>
-      ) : (
-        <pre
-          class="output"
-          ref={box}
-          tabIndex={0}
-          aria-label="Output"
-          onScroll={(e) => {
-            const b = e.currentTarget
-            stay.current = b.scrollHeight - b.scrollTop - b.clientHeight < 30
-          }}
-        >
-          {chunks.map((p, i) =>
-            p.stream === 'stderr' ? (
-              <span key={i} class="stderr">
-                {stripAnsiAndOverwrittenText(p.text)}
-              </span>
-            ) : (
-              <span key={i}>{stripAnsiAndOverwrittenText(p.text)}</span>
-            ),
-          )}
-        </pre>
-      )}
-      {chunks.some((p) => p.stream === 'stderr') && <p class="note">Standard error is shown in a different color.</p>}
-    </section>
-  )
-}
-
-const escapeCharacter = '\x1b'
-const ansiSequence = new RegExp(`${escapeCharacter}\\[[0-9;?]*[ -/]*[@-~]`, 'g')
-
-// stripAnsiAndOverwrittenText removes the color codes of a terminal, and all states of a progress bar but the last.
-function stripAnsiAndOverwrittenText(text: string): string {
-  return text
-    .replace(ansiSequence, '')
-    .replace(/\r\n/g, '\n')
-    .replace(/[^\n]*\r(?!$)/g, '')
 }
