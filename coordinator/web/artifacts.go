@@ -13,6 +13,7 @@ import (
 
 	"swath/coordinator"
 	"swath/coordinator/files"
+	"swath/results"
 	"swath/sweeps"
 )
 
@@ -28,6 +29,13 @@ type artifact struct {
 	SavedAt time.Time `json:"saved"`
 	Worker  string    `json:"worker"`
 	Kept    bool      `json:"kept"` // whether the coordinator has the content; otherwise only the worker has it
+	// Score is the objective at the epoch or step of an image, if the request asks for it and the trial reported one there.
+	Score *imageScore `json:"score,omitempty"`
+}
+
+type imageScore struct {
+	Metric string         `json:"metric"`
+	Value  results.Number `json:"value"`
 }
 
 // inlineContentTypes maps the file types that a browser may display to their content types. Files of all other types are downloaded.
@@ -41,6 +49,7 @@ func inlineContentType(name string) string {
 }
 
 // serveArtifactList lists the files that a sweep's trials wrote. The parameter trials selects trials, such as trials=1,4-9.
+// With scores=true, images have their scores.
 func (s *Server) serveArtifactList(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
 	wanted, err := parseIndexRanges(r.FormValue("trials"))
 	if err != nil {
@@ -69,7 +78,56 @@ func (s *Server) serveArtifactList(w http.ResponseWriter, r *http.Request, c *co
 			Kept:    a.Kept,
 		})
 	}
+	if r.FormValue("scores") == "true" {
+		if err := addScores(c, sweeps.SweepID(r.PathValue("sweep")), out); err != nil {
+			return err
+		}
+	}
 	return writeJSON(w, out)
+}
+
+// addScores sets the score of each image whose name counts in the unit of the objective's steps. Epoch 5 is not step 5.
+func addScores(c *coordinator.Coordinator, sweep sweeps.SweepID, list []artifact) error {
+	images := map[int64][]*artifact{} // by trial
+	for i, a := range list {
+		if a.Image && a.Unit != "" {
+			images[a.Index] = append(images[a.Index], &list[i])
+		}
+	}
+	if len(images) == 0 {
+		return nil
+	}
+	sw, file, err := readSweepAndFile(c, sweep)
+	if err != nil || file.Objective.Name == "" {
+		return err
+	}
+	status, err := c.Sweep(string(sw.ID))
+	if err != nil {
+		return err
+	}
+	objective := file.Objective.Name
+	unit := status.EpochMetrics.StepUnit(objective)
+	for index, ofTrial := range images {
+		byStep := map[int64][]*artifact{}
+		for _, a := range ofTrial {
+			if a.Unit == unit {
+				byStep[a.Step] = append(byStep[a.Step], a)
+			}
+		}
+		if len(byStep) == 0 {
+			continue
+		}
+		err := c.EachPoint(sweeps.TrialKey{Sweep: sw.ID, Index: index}, objective, func(p sweeps.Point) bool {
+			for _, a := range byStep[p.Step] {
+				a.Score = &imageScore{objective, results.Number(p.Value)}
+			}
+			return true
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // serveArtifact sends the content of a file that a trial wrote. The file is not trusted: the sandbox policy keeps any script

@@ -6,32 +6,44 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import { artifactUrl, queryString, sweepApiPath } from '../api/paths'
 import { getJsonWhenOnline } from '../api/requests'
 import { useThrottledRequest } from '../api/throttle'
-import { type Artifact } from '../api/trials'
+import { type Artifact, type JsonNumber, parseNumberOrNaN } from '../api/trials'
 import { columnTitle } from '../trials/column'
 import { formatIndexRanges } from '../trials/curvedata'
 import { useSelection } from '../trials/hooks'
+import { displayFactorOf, labelOf } from '../trials/labels'
 import { type SweepModel } from '../trials/model'
 import { memo } from '../ui/components'
 import { Select } from '../ui/controls'
-import { formatBytes, formatCount, formatWithCommas } from '../ui/format'
+import { formatBytes, formatCount, formatNumber, formatWithCommas } from '../ui/format'
 import { Link } from '../ui/link'
 import { useUrlParam } from '../ui/url'
 
 type NotLoaded = null
 
+interface ScoredArtifact extends Artifact {
+  score?: { metric: string; value: JsonNumber } // the objective at the epoch or step of an image
+}
+
 // useArtifacts returns the artifacts of some trials; null until they are loaded. It loads them again when reloadKey
 // changes.
-export function useArtifacts(sweep: string, trialIndices: number[], reloadKey: unknown): Artifact[] | NotLoaded {
-  const [list, set] = useState<Artifact[] | null>(null)
-  const trials = formatIndexRanges(trialIndices)
-  useThrottledRequest(
-    () =>
-      trials
-        ? getJsonWhenOnline<Artifact[]>(`${sweepApiPath(sweep)}/artifacts${queryString({ trials })}`).then(set)
-        : Promise.resolve(),
-    [sweep, trials, reloadKey],
-  )
+function useArtifacts(sweep: string, trialIndices: number[], reloadKey: unknown): ScoredArtifact[] | NotLoaded {
+  const [list, set] = useState<ScoredArtifact[] | null>(null)
+  const trials = formatIndexRanges([...new Set(trialIndices)])
+  const path = `${sweepApiPath(sweep)}/artifacts${queryString({ trials, scores: 'true' })}`
+  useThrottledRequest(async () => set(trials ? await getJsonWhenOnline<ScoredArtifact[]>(path) : []), [path, reloadKey])
   return list
+}
+
+const formatScore = ({ score }: ScoredArtifact): string =>
+  score ? `${labelOf(score.metric)} ${formatNumber(parseNumberOrNaN(score.value) * displayFactorOf(score.metric))}` : ''
+
+const formatStep = ({ unit, step }: Artifact): string => (unit ? `${unit} ${formatWithCommas(step)}` : '')
+
+// describeImage names the epoch of a trial's image, and the score there. Without such a score, it has the trial's
+// result.
+function describeImage(trial: GalleryTrial, image: ScoredArtifact): string {
+  if (image.score) return `${formatScore(image)} at ${formatStep(image)}`
+  return [formatStep(image), trial.value && `trial’s result ${trial.value}`].filter(Boolean).join(', ')
 }
 
 // seriesDisplayName shortens the name of a series for display: samples-epoch-*.png becomes samples.
@@ -39,8 +51,8 @@ const seriesDisplayName = (filePattern: string): string =>
   filePattern.replace(/\.[^./]+$/, '').replace(/[-_ .]*(epoch|step|iteration|iter|ep)s?[-_= .]*\*\/?/i, '') || 'images'
 
 // latestImageByTrial returns each trial's image at a step, or its last image before this step.
-function latestImageByTrial(seriesImages: Artifact[], maxStep: number): Map<number, Artifact> {
-  const out = new Map<number, Artifact>()
+function latestImageByTrial(seriesImages: ScoredArtifact[], maxStep: number): Map<number, ScoredArtifact> {
+  const out = new Map<number, ScoredArtifact>()
   for (const a of seriesImages) {
     const best = out.get(a.index)
     if (a.step <= maxStep && !(best && best.step > a.step)) out.set(a.index, a)
@@ -50,7 +62,7 @@ function latestImageByTrial(seriesImages: Artifact[], maxStep: number): Map<numb
 
 interface GalleryTrial {
   index: number
-  value?: string // of the objective
+  value?: string // its result
   text?: string // of its parameters
 }
 
@@ -66,18 +78,15 @@ export function Gallery(p: {
   hovered?: number
   showIf?(images: Artifact[]): boolean
 }) {
-  const all = useArtifacts(
-    p.sweep,
-    p.trials.map((t) => t.index),
-    p.reloadKey,
-  )
+  // The enlarged view keeps its trial, even if better trials displace it from the list.
+  const [opened, open] = useState<GalleryTrial | null>(null)
+  const enlarged = p.trials.find((t) => t.index === opened?.index) ?? opened
+  const indices = [...p.trials, ...(enlarged ? [enlarged] : [])].map((t) => t.index)
+  const all = useArtifacts(p.sweep, indices, p.reloadKey)
   const [chosen, choose] = useUrlParam('img', '')
   const [at, setAt] = useUrlParam('at', '')
-  const [large, setLarge] = useState(-1)
-  const seen = useRef(false)
   const images = (all ?? []).filter((a) => a.image)
-  if (images.length > 0) seen.current = p.showIf?.(images) ?? true
-  if (!seen.current) return null
+  if (images.length === 0 || p.showIf?.(images) === false) return null
 
   const kinds = [...new Set(images.map((a) => a.series))]
   const countSteps = (kind: string) => new Set(images.filter((a) => a.series === kind).map((a) => a.step)).size
@@ -91,9 +100,18 @@ export function Gallery(p: {
   const shown = latestImageByTrial(seriesImages, currentStep)
   const tiles = p.trials.flatMap((t) => {
     const image = shown.get(t.index)
-    return image ? [{ ...t, image, late: image.step !== currentStep }] : []
+    return image ? [{ ...t, image }] : []
   })
   const without = p.trials.length - tiles.length
+  const enlargedImage = enlarged && shown.get(enlarged.index)
+  const slider = steps.length > 1 && (
+    <StepSlider
+      unit={unit}
+      steps={steps}
+      currentStep={currentStep}
+      onChange={(v) => setAt(v === last ? '' : String(v))}
+    />
+  )
   return (
     <section class="figure wide" aria-label="Images">
       <header>
@@ -107,27 +125,18 @@ export function Gallery(p: {
               onChange={choose}
             />
           )}
-          {steps.length > 1 && (
-            <StepSlider
-              unit={unit}
-              steps={steps}
-              currentStep={currentStep}
-              onChange={(v) => setAt(v === last ? '' : String(v))}
-            />
-          )}
+          {slider}
         </div>
       </header>
       <ul class="pictures" onPointerLeave={() => p.onHover?.(-1)}>
-        {tiles.map((t, i) => (
+        {tiles.map((t) => (
           <li key={t.index} class={t.index === p.hovered ? 'hover' : ''} onPointerEnter={() => p.onHover?.(t.index)}>
-            <Thumbnail sweep={p.sweep} image={t.image} onOpen={() => setLarge(i)} />
+            <Thumbnail sweep={p.sweep} image={t.image} onOpen={() => open(t)} />
             <p>
               <Link to={`/sweep/${encodeURIComponent(p.sweep)}/${t.index}`}>trial {t.index}</Link>
-              {t.value && <b>{t.value}</b>}
             </p>
-            <p class="quiet">
-              {[t.late && `at ${unit} ${formatWithCommas(t.image.step)}`, t.text].filter(Boolean).join(', ')}
-            </p>
+            <p class="score">{describeImage(t, t.image)}</p>
+            <p class="quiet">{t.text}</p>
           </li>
         ))}
       </ul>
@@ -143,27 +152,28 @@ export function Gallery(p: {
           </button>
         ) : null}
       </p>
-      {large >= 0 && tiles[large] && (
+      <OnWorkersNote artifacts={tiles.map((t) => t.image)} />
+      {enlarged && (
         <ImageDialog
           sweep={p.sweep}
-          image={tiles[large].image}
-          title={`Trial ${tiles[large].index}`}
-          text={[tiles[large].value, tiles[large].text].filter(Boolean).join(' · ')}
-          onMove={(offset) => setLarge((large + offset + tiles.length) % tiles.length)}
-          onClose={() => setLarge(-1)}
+          image={enlargedImage}
+          title={`Trial ${enlarged.index}`}
+          text={
+            enlargedImage ? [describeImage(enlarged, enlargedImage), enlarged.text].filter(Boolean).join(' · ') : ''
+          }
+          onMove={(offset) => open(neighbor(tiles, (t) => t.index === enlarged.index, offset) ?? enlarged)}
+          onClose={() => open(null)}
         >
-          {steps.length > 1 && (
-            <StepSlider
-              unit={unit}
-              steps={steps}
-              currentStep={currentStep}
-              onChange={(v) => setAt(v === last ? '' : String(v))}
-            />
-          )}
+          {slider}
         </ImageDialog>
       )}
     </section>
   )
+}
+
+// neighbor returns the item after or before the current one. The first follows the last.
+function neighbor<T>(list: T[], isCurrent: (item: T) => boolean, offset: number): T | undefined {
+  return list.at((list.findIndex(isCurrent) + offset) % list.length)
 }
 
 // SweepGallery shows the images of the best trials that pass the filter.
@@ -227,13 +237,22 @@ function StepSlider({
   )
 }
 
+const describeSize = (a: Artifact): string => formatBytes(a.size) + (a.kept ? '' : `, only on worker ${a.worker}`)
+
+// OnWorkersNote says why some of the artifacts cannot be opened, and where they are.
+function OnWorkersNote({ artifacts }: { artifacts: Artifact[] }) {
+  if (artifacts.every((a) => a.kept)) return null
+  return (
+    <p class="note">
+      Files that are only on a worker cannot be opened here. They are under <code>artifacts/</code> in that worker’s
+      swath home directory. The coordinator keeps copies only within its <code>--artifact-quota</code> and free disk
+      space, and gets large files when their trial has ended.
+    </p>
+  )
+}
+
 function Thumbnail({ sweep, image: a, onOpen }: { sweep: string; image: Artifact; onOpen(): void }) {
-  if (!a.kept)
-    return (
-      <span class="missing">
-        {formatBytes(a.size)}, on {a.worker} only
-      </span>
-    )
+  if (!a.kept) return <span class="missing">{describeSize(a)}</span>
   return (
     <button class="picture" onClick={onOpen} aria-label={`enlarge ${a.name} of trial ${a.index}`}>
       <img
@@ -264,7 +283,7 @@ const setListAspectRatio = (image: HTMLImageElement): void => {
 // ImageDialog shows one image as large as the window allows. The arrow keys show the previous and next image.
 function ImageDialog(p: {
   sweep: string
-  image: Artifact
+  image: Artifact | null | undefined
   title: string
   text: string
   onMove(offset: number): void
@@ -292,7 +311,6 @@ function ImageDialog(p: {
     >
       <header class="head">
         <h2>{p.title}</h2>
-        <span class="quiet">{p.text}</span>
         <div class="controls">
           {p.children}
           <button onClick={() => p.onMove(-1)} aria-label="previous image">
@@ -304,13 +322,24 @@ function ImageDialog(p: {
           <button onClick={() => dialog.current?.close()}>Close</button>
         </div>
       </header>
-      <img src={artifactUrl(p.sweep, p.image)} alt={p.image.name} onLoad={(e) => pixelateIfEnlarged(e.currentTarget)} />
-      <p class="note">
-        <a href={artifactUrl(p.sweep, p.image)} download={p.image.name.split('/').pop()}>
-          {p.image.name}
-        </a>{' '}
-        {formatBytes(p.image.size)}
-      </p>
+      <p class="quiet caption">{p.text}</p>
+      {p.image?.kept ? (
+        <>
+          <img
+            src={artifactUrl(p.sweep, p.image)}
+            alt={p.image.name}
+            onLoad={(e) => pixelateIfEnlarged(e.currentTarget)}
+          />
+          <p class="note">
+            <a href={artifactUrl(p.sweep, p.image)} download={p.image.name.split('/').pop()}>
+              {p.image.name}
+            </a>{' '}
+            {formatBytes(p.image.size)}
+          </p>
+        </>
+      ) : (
+        <span class="missing">{p.image ? describeSize(p.image) : 'This trial has no image up to this point.'}</span>
+      )}
     </dialog>
   )
 }
@@ -318,26 +347,25 @@ function ImageDialog(p: {
 // TrialArtifacts shows the artifacts of a trial: its images in order, then links to other files.
 export function TrialArtifacts({ sweep, index, reloadKey }: { sweep: string; index: number; reloadKey: unknown }) {
   const all = useArtifacts(sweep, [index], reloadKey)
-  const [large, setLarge] = useState(-1)
+  const [enlargedName, enlarge] = useState('') // a position would change when new images arrive
   if (!all || all.length === 0) return null
   const images = all.filter((a) => a.image)
   const count = (kind: string) => images.filter((a) => a.series === kind).length
   const kinds = [...new Set(images.map((a) => a.series))].sort((a, b) => count(b) - count(a))
   const ordered = kinds.flatMap((k) => images.filter((a) => a.series === k).sort((a, b) => a.step - b.step))
   const others = all.filter((a) => !a.image)
-  const name = (artifact: Artifact) =>
-    artifact.unit
-      ? `${seriesDisplayName(artifact.series)}, ${artifact.unit} ${formatWithCommas(artifact.step)}`
-      : artifact.name
+  const name = (a: Artifact) => (a.unit ? `${seriesDisplayName(a.series)}, ${formatStep(a)}` : a.name)
+  const enlarged = ordered.find((a) => a.name === enlargedName)
   return (
     <section aria-label="Artifacts">
       <h2>Artifacts</h2>
       {ordered.length > 0 && (
         <ul class="pictures strip">
-          {ordered.map((a, i) => (
+          {ordered.map((a) => (
             <li key={a.name}>
-              <Thumbnail sweep={sweep} image={a} onOpen={() => setLarge(i)} />
+              <Thumbnail sweep={sweep} image={a} onOpen={() => enlarge(a.name)} />
               <p title={a.name}>{name(a)}</p>
+              {a.score && <p class="score">{formatScore(a)}</p>}
             </li>
           ))}
         </ul>
@@ -347,22 +375,20 @@ export function TrialArtifacts({ sweep, index, reloadKey }: { sweep: string; ind
           {others.map((a) => (
             <li key={a.name}>
               {a.kept ? <a href={artifactUrl(sweep, a)}>{a.name}</a> : a.name}{' '}
-              <span class="quiet">
-                {formatBytes(a.size)}
-                {a.kept ? '' : `, on ${a.worker} only`}
-              </span>
+              <span class="quiet">{describeSize(a)}</span>
             </li>
           ))}
         </ul>
       )}
-      {large >= 0 && ordered[large] && (
+      <OnWorkersNote artifacts={all} />
+      {enlarged && (
         <ImageDialog
           sweep={sweep}
-          image={ordered[large]}
-          title={name(ordered[large])}
-          text=""
-          onMove={(offset) => setLarge((large + offset + ordered.length) % ordered.length)}
-          onClose={() => setLarge(-1)}
+          image={enlarged}
+          title={`Trial ${index}`}
+          text={[name(enlarged), formatScore(enlarged)].filter(Boolean).join(' · ')}
+          onMove={(offset) => enlarge(neighbor(ordered, (a) => a === enlarged, offset)!.name)}
+          onClose={() => enlarge('')}
         />
       )}
     </section>
