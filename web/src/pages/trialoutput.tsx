@@ -96,19 +96,19 @@ const CutNotice = ({ href }: { href: string }) => (
 
 // OutputBox keeps the end in view, unless the user has scrolled up.
 function OutputBox(p: { label: string; class: string; blocks: [number, string][] }) {
-  const box = useRef<HTMLPreElement>(null)
-  const isAtEnd = useRef(true)
+  const boxRef = useRef<HTMLPreElement>(null)
+  const isAtEndRef = useRef(true)
   useLayoutEffect(() => {
-    if (isAtEnd.current && box.current) box.current.scrollTop = box.current.scrollHeight
+    if (isAtEndRef.current && boxRef.current) boxRef.current.scrollTop = boxRef.current.scrollHeight
   }, [p.blocks])
   return (
     <pre
       class={p.class}
-      ref={box}
+      ref={boxRef}
       tabIndex={0}
       aria-label={p.label}
       onScroll={({ currentTarget: b }) => {
-        isAtEnd.current = b.scrollHeight - b.scrollTop - b.clientHeight < 30
+        isAtEndRef.current = b.scrollHeight - b.scrollTop - b.clientHeight < 30
       }}
     >
       {p.blocks.map(([number, text]) => (

@@ -91,8 +91,9 @@ export function TagsAndNoteForm({
       setTags(null)
       setNote(null)
     } catch (e) {
-      if (e instanceof RefusedError && e.status === 409) await reload()
-      setError((e as Error).message)
+      const isConflict = e instanceof RefusedError && e.status === 409
+      if (isConflict) await reload() // the form then shows the other note
+      setError(isConflict ? 'Nothing was saved.' : (e as Error).message)
     }
   }
   const hasConflict = note && storedNote !== note.original && storedNote !== note.text
