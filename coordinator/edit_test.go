@@ -83,7 +83,7 @@ func TestEditOfAnotherPriority(t *testing.T) {
 		}
 		w.edit("other", 3, "priority: 1", "conflict: sweep \"name-other\" is being cancelled; hint: wait until its last trial has stopped")
 		m.exit(at("other", 0, 1), sweeps.ClassCancelled)
-		w.edit("other", 4, "priority: 1", "trials that have started are unchanged: 1; trials that follow: 3, for a total of 4; the sweep stays cancelled until `swath resume name-other`")
+		w.edit("other", 4, "priority: 1", "trials that have started are unchanged: 1; trials that follow: 3, for a total of 4; the sweep stays cancelled until you run `swath resume name-other`")
 		w.want("other", sweeps.SweepCancelled, "0 cancelled 1")
 	})
 }

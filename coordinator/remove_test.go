@@ -9,6 +9,7 @@ import (
 	"swath/coordinator/dispatch"
 	"swath/coordinator/storetest"
 	"swath/sweeps"
+	"swath/sweeps/spec"
 )
 
 // remove removes a sweep, or is refused with words among which are these.
@@ -118,4 +119,25 @@ func TestRemoveWhileTheStoreFails(t *testing.T) {
 			w.wantGone("s")
 		})
 	}
+}
+
+func TestASweepCanBeEditedAfterTheRemovalOfOneThatItNames(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.submit("old", 1, "")
+		if _, err := w.Cancel(w.Context(), "old"); err != nil {
+			t.Fatal(err)
+		}
+		const names = "after: name-old\nreuse: [name-old]\n"
+		w.submit("s", 3, names)
+		synctest.Wait()
+		all, err := w.Sweeps()
+		if got := spec.RemovalWarning(w.sweep("old").Sweep, all); err != nil || !strings.HasPrefix(got, "name-s will continue without") {
+			t.Errorf("the warning is %q (%v), want one that names the running sweep", got, err)
+		}
+		w.remove("old", "")
+		w.edit("s", 3, names+"# a comment", "")
+		if _, _, err := w.Edit(w.Context(), "s", sweeps.Edit{Source: submission("s", 3, "reuse: [other]").Source, File: "s.yaml"}); !errors.Is(err, sweeps.ErrNotFound) {
+			t.Errorf("an edit that names a missing sweep gives %v, want %v", err, sweeps.ErrNotFound)
+		}
+	})
 }

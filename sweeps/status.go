@@ -104,6 +104,9 @@ type WorkerStatus struct {
 	Lost               time.Time // when it was lost; zero if it is not
 	// RunningByUser splits Running by the owners of the sweeps. It is not sent to clients.
 	RunningByUser map[string]int
+	// RunningTrials has their indices, by the sweep's name. IsCordoned says that it gets no trials until it is admitted. Neither is sent to clients.
+	RunningTrials map[string][]int64
+	IsCordoned    bool
 }
 
 // RereadResult is the result of reading the kept output of a sweep's trials again.

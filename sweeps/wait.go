@@ -36,7 +36,7 @@ func (o Outage) DescribeSchedule(now time.Time) string {
 }
 
 // Explain returns the error, the schedule, and how to turn waiting off.
-func (o Outage) Explain(now time.Time) string {
+func (o Outage) Explain(sweep string, now time.Time) string {
 	return fmt.Sprintf("trials have crashed repeatedly (%s), so the sweep waits until one finishes; %s; "+
-		"hint: to retry now, resume the sweep; with `retries: 0`, a sweep never waits", o.Error, o.DescribeSchedule(now))
+		"hint: to retry now, run `swath resume %s`; with `retries: 0`, a sweep never waits", o.Error, o.DescribeSchedule(now), sweep)
 }

@@ -19,7 +19,7 @@ func (r *reporter) printNewMessages(p *sweeps.Progress, timeSuffix string) {
 	}
 	if p.Outage.IsActive() && !r.printedOutage {
 		r.printedOutage = true
-		r.a.Note("%s", sweeps.BreakMessageIntoLines(p.Outage.Explain(console.Now())))
+		r.a.Note("%s", sweeps.BreakMessageIntoLines(p.Outage.Explain(p.Name, console.Now())))
 	}
 	r.announceSecondChances(p)
 	r.printUrgentAdvice(p.AllWarnings)

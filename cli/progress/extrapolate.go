@@ -92,6 +92,17 @@ const (
 
 // FetchCurveTimings fetches the timestamps of the running trials' values. Errors are ignored, because the result is only used for an estimate.
 func (p *TrialTimes) FetchCurveTimings(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, f *sweepfile.File, at time.Time) {
+	p.updateCurveTimings(st, f, at, func(t *sweeps.Trial, metric string) (points []sweeps.Point) {
+		_ = cl.Series(home.WithoutRetry(ctx), string(st.ID), metric, strconv.FormatInt(t.Index, 10), func(piece wire.SeriesPiece) bool {
+			points = append(points, piece.Points...)
+			return true
+		})
+		return points
+	})
+}
+
+// updateCurveTimings measures the curves that have grown.
+func (p *TrialTimes) updateCurveTimings(st *sweeps.SweepStatus, f *sweepfile.File, at time.Time, readCurve func(t *sweeps.Trial, metric string) []sweeps.Point) {
 	curves := map[sweeps.AttemptRef]curveTiming{}
 	for _, t := range st.Running {
 		if t.Duration(at) < timingInterval || len(curves) == maxTimedTrials {
@@ -102,12 +113,9 @@ func (p *TrialTimes) FetchCurveTimings(ctx context.Context, cl *home.Client, st 
 		isStale := t.Metrics[metric].Count != curve.values && at.Sub(curve.fetchTime) >= timingInterval
 		if isStale && expectedValues > 0 && expectedValues <= maxTimedValues {
 			var times []time.Time
-			_ = cl.Series(home.WithoutRetry(ctx), string(st.ID), metric, strconv.FormatInt(t.Index, 10), func(piece wire.SeriesPiece) bool {
-				for _, point := range piece.Points {
-					times = append(times, point.Time)
-				}
-				return true
-			})
+			for _, point := range readCurve(t, metric) {
+				times = append(times, point.Time)
+			}
 			curve = measureCurveTiming(t, metric, times, at)
 		}
 		curves[t.LatestAttempt()] = curve

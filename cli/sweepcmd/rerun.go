@@ -217,7 +217,9 @@ func (a *commands) rerun(ctx context.Context, cl *home.Client, sweep, where stri
 	err = a.printResult(sweepEvent{"rerun", apijson.FromSweep(st), n}, "%s of %s will run again%s", console.TrialCount(n), st.Name, rest)
 	a.printReplacedFiles(st, keptBefore, replacedArtifactDirs(ctx, cl, before, request))
 	a.printResumePoints(before, resuming)
-	if before.Closed && !request.Unstarted && len(unstartedTrials(before, 1)) > 0 {
+	if st.State == sweeps.SweepPaused && n > 0 {
+		a.Note("%s is paused, so the trials wait\nhint: to start them, run `swath resume %s`", st.Name, st.Name)
+	} else if before.Closed && !request.Unstarted && len(unstartedTrials(before, 1)) > 0 {
 		a.Note("%s also has trials that never started\nhint: to start them, run `swath resume %s`", st.Name, st.Name)
 	}
 	return st, err

@@ -20,6 +20,7 @@ import (
 	"swath/internal/plural"
 	"swath/results/apijson"
 	"swath/sweeps"
+	"swath/sweeps/spec"
 )
 
 func (a *commands) rmCommand() *cobra.Command {
@@ -63,6 +64,10 @@ func (a *commands) remove(ctx context.Context, selected *selection) error {
 	if err := checkNotReused(ctx, cl, list); err != nil {
 		return err
 	}
+	unfinished, err := otherUnfinishedSweeps(ctx, cl, list)
+	if err != nil {
+		return err
+	}
 	var losses []string
 	for i, listed := range list {
 		st, err := cl.Sweep(ctx, string(listed.ID)) // with its warnings and its file
@@ -70,6 +75,9 @@ func (a *commands) remove(ctx context.Context, selected *selection) error {
 			return err
 		}
 		list[i] = st
+		if warning := spec.RemovalWarning(st.Sweep, unfinished); warning != "" {
+			a.Warn("%s", warning)
+		}
 		losses = append(losses, fmt.Sprintf("%s trials and all files, created %s", console.EndedOfTotal(st), st.Created.Local().Format("2006-01-02 15:04")))
 	}
 	if err := a.ConfirmSweeps(list, "TO DELETE", losses, "remove "+describeSweeps(cl, list)+" permanently?", "nothing was removed"); err != nil {
@@ -106,6 +114,20 @@ func (a *commands) remove(ctx context.Context, selected *selection) error {
 		return fmt.Errorf("the sweeps are removed, but not the functions that Python saved for them: %w", err)
 	}
 	return nil
+}
+
+// otherUnfinishedSweeps returns the sweeps that have not ended and are not being removed, with their files, which a list leaves out.
+func otherUnfinishedSweeps(ctx context.Context, cl *home.Client, removed []*sweeps.SweepStatus) (list []*sweeps.SweepStatus, err error) {
+	all, err := cl.Sweeps(ctx)
+	for _, listed := range all {
+		if listed.State.Terminal() || slices.ContainsFunc(removed, func(st *sweeps.SweepStatus) bool { return st.ID == listed.ID }) {
+			continue
+		}
+		if st, err := cl.Sweep(ctx, string(listed.ID)); err == nil { // it may have been removed meanwhile
+			list = append(list, st)
+		}
+	}
+	return list, err
 }
 
 // isAboutKeptCopies is false for the note about credentials, which have no copies.

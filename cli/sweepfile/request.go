@@ -8,7 +8,9 @@ import (
 	"strings"
 
 	"swath/cli/app"
+	"swath/internal/fileio"
 	"swath/sweeps"
+	"swath/sweeps/command"
 	"swath/sweeps/spec"
 )
 
@@ -28,6 +30,9 @@ func PrepareRequest(sub *sweeps.Submission, mayReadFiles bool, workers func() ([
 	if err := f.checkRequest(); err != nil {
 		return warnings, notes, err
 	}
+	if script := f.missingScript(); script != "" {
+		warnings = append(warnings, f.Spec.ErrorAt("command", "script %s: no such file in %s\nhint: correct the command or the working directory, unless only the workers have it", script, f.WorkDir))
+	}
 	loader.warnOfGPUOverrideOnWorkers(f, workers)
 	sub.Program = f.ProgramDigest()
 	f.recordDelivery(&sub.Code)
@@ -42,6 +47,17 @@ func PrepareRequest(sub *sweeps.Submission, mayReadFiles bool, workers func() ([
 		notes = append(notes, "Do not edit the data while the sweep runs: swath notices that only in sweeps from the command line.")
 	}
 	return warnings, notes, nil
+}
+
+// missingScript returns the script of a command such as "python train.py" if it does not exist, and no setup command could create it.
+func (f *File) missingScript() string {
+	task := f.Spec.Task()
+	script := command.MainScript(task.Command)
+	isLiteralFile := script.IsStarted && script.Index == 1 && !script.IsModule && !strings.Contains(script.Name, "$")
+	if !isLiteralFile || len(task.Setup) > 0 || fileio.IsFile(f.projectPath(script.Name)) {
+		return ""
+	}
+	return script.Name
 }
 
 // checkRequest returns an error if the sweep cannot run without an upload.

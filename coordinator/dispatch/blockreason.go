@@ -83,7 +83,7 @@ func (s *State) describeSweepBlock(now time.Time, sw *sweep) string {
 		}
 		return text
 	case blockedByOutage:
-		return sw.Outage.Explain(now)
+		return sw.Outage.Explain(sw.Name, now)
 	case blockedByMaxConcurrent:
 		return fmt.Sprintf("the sweep has %s on workers, and max_concurrent_trials is %d, so it waits until one has ended",
 			plural.Count(len(sw.running), "trial"), sw.policy.MaxConcurrentTrials)

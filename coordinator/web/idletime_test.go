@@ -9,7 +9,7 @@ import (
 
 func TestIdleTimeIsTheAgeWithoutAllRunTime(t *testing.T) {
 	created := time.Unix(0, 0)
-	sw := &sweeps.Sweep{State: sweeps.SweepFinished, Created: created, Ended: created.Add(time.Minute)}
+	sw := &sweeps.Sweep{State: sweeps.SweepFinished, Created: created, Ended: created.Add(time.Minute), Counts: sweeps.Counts{Finished: 1}}
 	if got := summaryOf(&sweeps.SweepStatus{Sweep: sw}).IdleSeconds; got != 0 {
 		t.Errorf("a sweep without a run time was idle for %v s", got)
 	}

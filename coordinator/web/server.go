@@ -36,6 +36,8 @@ type Options struct {
 	// Prepare checks and completes a submission, as `swath submit` does before it sends one. Unless mayReadFiles is set,
 	// neither the submission nor the messages get values from this machine's files.
 	Prepare func(sub *sweeps.Submission, mayReadFiles bool, workers func() ([]sweeps.WorkerStatus, error)) (warnings spec.FileErrors, notes []string, err error)
+	// TimeLeft estimates the remaining time of a sweep, as `swath status` does; 0 if it cannot. It may be nil.
+	TimeLeft func(c *coordinator.Coordinator, st *sweeps.SweepStatus, now time.Time) time.Duration
 	// BackUp copies the files that the trials of an admin's submission may replace, and returns notes. undo deletes the copies. It may be nil.
 	BackUp  func(ctx context.Context, home string, sub *sweeps.Submission, isActive func(sweeps.SweepID) bool) (notes []string, undo func() error, err error)
 	Home    string // the directory of the records, for display

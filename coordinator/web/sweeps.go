@@ -29,7 +29,9 @@ type homePage struct {
 // workerSummary is a worker in a list.
 type workerSummary struct {
 	apijson.Worker
-	RunningByUser map[string]int `json:"running_by,omitempty"`
+	RunningByUser map[string]int     `json:"running_by,omitempty"`
+	RunningTrials map[string][]int64 `json:"trials,omitempty"`   // their indices, by the sweep's name
+	IsCordoned    bool               `json:"cordoned,omitempty"` // whether it gets no trials until it is admitted
 }
 
 // sweepSummary is a sweep in a list.
@@ -46,10 +48,17 @@ type sweepSummary struct {
 	HasSnapshot bool `json:"snapshot,omitempty"`
 	// OutOfTime says that the sweep is cancelled because it used up its time limit, which is no failure.
 	OutOfTime bool `json:"out_of_time,omitempty"`
-	// MayHang says that a trial may hang, so that pages estimate no time.
+	// MayHang says that a trial may hang.
 	MayHang bool `json:"may_hang,omitempty"`
 	// IdleSeconds is the time between the sweep's creation and its end, or now, in which none of its trials ran.
 	IdleSeconds float64 `json:"idle_seconds"`
+	// RunSeconds is the rest of that time.
+	RunSeconds  float64   `json:"run_seconds"`
+	ExpectedEnd time.Time `json:"expected_end,omitzero"`
+	// PlannedTrials is the total if the sweep runs to its end, or -1 if that is not known. It is omitted unless a cancellation has lowered the total.
+	PlannedTrials int64 `json:"planned,omitempty"`
+	FileVersion   int   `json:"edition"`           // the version of the file, from 1
+	Rereads       int   `json:"rereads,omitempty"` // how often the results were read again from the trials' output
 }
 
 // labels are what pages call parameters and metrics, and by which factor they multiply values.
@@ -72,9 +81,12 @@ func labelsOf(file *spec.Spec) labels {
 func summaryOf(st *sweeps.SweepStatus) sweepSummary {
 	s := sweepSummary{Sweep: apijson.FromSweep(st), WaitingTrials: st.Counts.Pending(), WorkDir: st.WorkDir, HasSnapshot: st.Code.Digest != ""}
 	s.MayHang = st.AllWarnings.Has(sweeps.WarnSilent)
-	if ran := st.RunTime + st.EarlierRunTime; ran > 0 || !st.State.Terminal() { // an imported sweep has no run time
-		s.IdleSeconds = max(0, cmp.Or(st.Ended, time.Now()).Sub(st.Created)-ran).Seconds()
+	s.FileVersion, s.Rereads = len(st.Versions)+1, len(st.Reread)
+	age, ran := cmp.Or(st.Ended, time.Now()).Sub(st.Created), st.RunTime+st.EarlierRunTime
+	if ran == 0 && st.State.Terminal() && st.Counts.Finished > 0 { // an imported sweep has no run time
+		ran = age
 	}
+	s.RunSeconds, s.IdleSeconds = ran.Seconds(), max(0, age-ran).Seconds()
 	if file, err := spec.ParseSweep(st.Sweep); err == nil {
 		s.Metric = file.Objective.Name
 		s.Goal = string(file.Objective.Goal)
@@ -85,13 +97,29 @@ func summaryOf(st *sweeps.SweepStatus) sweepSummary {
 	return s
 }
 
-// describeWait says why a sweep waits; empty if it does not. Pages estimate no time while there is a reason.
+// describeWait says why a sweep waits; empty if it does not.
 func describeWait(ctx context.Context, c *coordinator.Coordinator, st *sweeps.SweepStatus) string {
 	if !c.IsRunning() {
 		return ""
 	}
 	wait, _ := st.ExplainWait(ctx, c.ExplainNext) // the page is useful without it
 	return strings.Join(wait.Sentences, "; ")     // the first may only tell the next trial's history
+}
+
+// liveSummaryOf is summaryOf with what only the coordinator knows: the planned trials, why the sweep waits, and when it will end.
+func (s *Server) liveSummaryOf(ctx context.Context, c *coordinator.Coordinator, st *sweeps.SweepStatus) sweepSummary {
+	summary := summaryOf(st)
+	if planned := c.PlannedTrials(st.Sweep); planned != st.Total {
+		summary.PlannedTrials = planned
+	}
+	summary.WaitReason = describeWait(ctx, c, st)
+	if s.opt.TimeLeft != nil && c.IsRunning() && len(st.Running) > 0 {
+		now := time.Now()
+		if left := s.opt.TimeLeft(c, st, now); left > 0 {
+			summary.ExpectedEnd = now.Add(left)
+		}
+	}
+	return summary
 }
 
 func (s *Server) loadHomePage(ctx context.Context, c *coordinator.Coordinator) (*homePage, error) {
@@ -101,8 +129,10 @@ func (s *Server) loadHomePage(ctx context.Context, c *coordinator.Coordinator) (
 	}
 	h := &homePage{Home: s.opt.Home, Version: s.opt.Version, WorkDir: s.opt.WorkDir, Running: c.IsRunning(), Sweeps: []sweepSummary{}}
 	for _, st := range list {
-		one := summaryOf(st)
-		one.WaitReason = describeWait(ctx, c, st)
+		if st.Begun > 0 {
+			_ = c.AddRunningTrials(st) // only the estimate needs them
+		}
+		one := s.liveSummaryOf(ctx, c, st)
 		for _, text := range []*string{&one.Reason, &one.WaitReason, &one.Outage.Error} {
 			if *text != "" { // finding the secrets reads the sweep's code
 				*text = c.SecretsOf(st.Sweep).Hide(*text)
@@ -125,7 +155,7 @@ func workersOf(ctx context.Context, c *coordinator.Coordinator) ([]workerSummary
 	workers, err := c.Workers(ctx)
 	out := make([]workerSummary, 0, len(workers))
 	for _, w := range workers {
-		out = append(out, workerSummary{apijson.FromWorker(w), w.RunningByUser})
+		out = append(out, workerSummary{apijson.FromWorker(w), w.RunningByUser, w.RunningTrials, w.IsCordoned})
 	}
 	return out, err
 }
@@ -188,8 +218,7 @@ type sweepDetails struct {
 	Method      string                 `json:"method"`
 	Trainer     string                 `json:"trainer,omitempty"` // empty for a script
 	File        string                 `json:"file"`
-	Source      string                 `json:"source"`  // the sweep file, without secrets
-	FileVersion int                    `json:"edition"` // the version of the file, from 1
+	Source      string                 `json:"source"` // the sweep file, without secrets
 	Parameters  []parameter            `json:"parameters"`
 	Goals       map[string]sweeps.Goal `json:"goals"`    // of the metrics that have one
 	IsAmbiguous bool                   `json:"in_doubt"` // whether another printed number may be the objective, with another best trial
@@ -199,6 +228,8 @@ type sweepDetails struct {
 	Alive       bool                   `json:"alive"` // whether a coordinator runs
 	// CanSettle says whether the action settle applies to the sweep's file.
 	CanSettle bool `json:"can_settle"`
+	// RemovalWarning says what other sweeps lose if this one, which has ended, is removed.
+	RemovalWarning string `json:"removal_warning,omitempty"`
 	stepUnits
 }
 
@@ -268,7 +299,7 @@ func (s *Server) serveSweepDetails(w http.ResponseWriter, r *http.Request, c *co
 		return err
 	}
 	d := sweepDetails{
-		sweepSummary: summaryOf(st), File: st.File, Source: string(spec.HideInFile(st.Source, spec.SecretsOf(st.Sweep, nil))), FileVersion: len(st.Versions) + 1,
+		sweepSummary: s.liveSummaryOf(r.Context(), c, st), File: st.File, Source: string(spec.HideInFile(st.Source, spec.SecretsOf(st.Sweep, nil))),
 		Notes: append([]string{}, st.AllWarnings.Notes()...), Warnings: apijson.FromWarnings(st.AllWarnings),
 		Parameters: []parameter{}, Goals: map[string]sweeps.Goal{}, IsAmbiguous: len(st.MayBe) > 0, WaitReasons: []string{}, Alive: c.IsRunning(),
 	}
@@ -286,11 +317,14 @@ func (s *Server) serveSweepDetails(w http.ResponseWriter, r *http.Request, c *co
 		d.stepUnits = stepUnitsOf(st.EpochMetrics, file)
 		d.Trainer = file.Trainer
 	}
-	d.WaitReason = describeWait(r.Context(), c, st)
-	if !st.State.Terminal() {
-		if d.WaitReasons, err = c.Explain(r.Context(), string(st.ID)+"/next"); err != nil {
+	if st.State.Terminal() {
+		all, err := c.Sweeps()
+		if err != nil {
 			return err
 		}
+		d.RemovalWarning = spec.RemovalWarning(st.Sweep, all)
+	} else if d.WaitReasons, err = c.Explain(r.Context(), string(st.ID)+"/next"); err != nil {
+		return err
 	}
 	return writeJSON(filteredResponse{w, c.SecretsOf(st.Sweep)}, d) // even the owner may share the screen
 }
