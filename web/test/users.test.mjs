@@ -87,3 +87,21 @@ test('pages name users once there are several, and a researcher can change only 
   await anna.locator('td.owner', { hasText: 'ben' }).waitFor()
   assert.equal(await actions(anna).count(), 0)
 })
+
+test("a long user name leaves its count visible, and a phone labels a worker's figures", async (t) => {
+  const user = 'a-user-with-a-name-that-is-much-longer-than-the-column-of-users'
+  const page = await logIn(t, user, 'researcher')
+  await submit(page, 'held', `while [ ! -e ${hold} ]; do sleep 0.1; done`)
+  const count = page.locator('.workers .users div', { hasText: user }).getByText('1 trial')
+  for (const width of [1280, 360]) {
+    await page.setViewportSize({ width, height: 900 })
+    const overflow = await count.evaluate(
+      (e) => e.getBoundingClientRect().right - e.closest('td').getBoundingClientRect().right,
+    )
+    assert.ok(overflow <= 0, `at ${width} pixels, the count is cut by ${overflow}`)
+  }
+  const labels = await page
+    .locator('.workers td')
+    .evaluateAll((cells) => cells.map((e) => getComputedStyle(e, '::before').content).join())
+  assert.match(labels, /running.*users.*cores.*memory.*GPUs/)
+})

@@ -7,6 +7,7 @@ export interface Sweep {
   id: string
   state: 'running' | 'paused' | 'cancelling' | 'finished' | 'cancelled'
   total: number // -1 if not known
+  planned?: number | undefined // the total if the sweep runs to its end, if a cancellation has lowered the total
   finished: number
   failed: number
   cancelled: number
@@ -16,9 +17,13 @@ export interface Sweep {
   waiting: number
   reason?: string | undefined
   why?: string | undefined // why it waits: none of its trials runs, or they keep crashing
-  may_hang?: boolean | undefined // a running trial may hang
+  outage?: { since: string } | undefined // it waits after repeated crashes
   out_of_time?: boolean | undefined // it is cancelled because it used up its time limit
   idle_seconds: number // the part of its age in which no trial ran
+  run_seconds: number // the rest of its age
+  expected_end?: string | undefined
+  edition: number // the version of its file
+  rereads?: number // how often its results were read again
   created: string
   by?: string // who submitted it
   ended?: string | undefined
@@ -47,6 +52,8 @@ export interface Worker {
   slots: number
   running: number
   running_by?: Record<string, number> // by the owner of the sweep
+  trials?: Record<string, number[]> // the running ones, by the name of the sweep
+  cordoned?: boolean // it gets no trials until it is admitted
   cpus: number
   gpus: Gpu[]
   memory: number
@@ -92,7 +99,6 @@ export interface SweepDetails extends Sweep, StepUnits {
   method: string
   file: string
   source: string
-  edition: number
   parameters: Parameter[]
   mixed_results?: boolean // the winner is withheld, because the code, the data or a package changed during the sweep
   may_be?: { curve?: boolean }[] // the candidates for an ambiguous objective
@@ -102,6 +108,7 @@ export interface SweepDetails extends Sweep, StepUnits {
   warnings: Warning[]
   alive: boolean
   can_settle: boolean
+  removal_warning?: string
   editable?: boolean // set by the page: see Connection
 }
 

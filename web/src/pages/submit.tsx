@@ -1,12 +1,14 @@
 // The page for a new sweep: paste or drop a file, see its plan and its errors, and submit it.
 
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { getJsonWhenOnline, postAndDispatchChanged } from '../api/requests'
+import { useEventStream } from '../api/events'
+import { useFetchedJson } from '../api/hooks'
+import { postAndDispatchChanged } from '../api/requests'
 import { type Home, type Plan, type Sweep, type SweepFileProblem } from '../api/sweeps'
 import { ErrorMessage, NameValueList } from '../ui/components'
 import { flattenParameters, formatCount, formatParameterValue, formatWithCommas } from '../ui/format'
 import { Page } from '../ui/page'
-import { TextWithCode } from '../ui/textwithcode'
+import { type Controls, PageControls, TextWithCode } from '../ui/textwithcode'
 import { navigate } from '../ui/url'
 
 const example = `program: train.py
@@ -17,11 +19,31 @@ parameters:
   width: {values: [64, 128]}
 `
 
+// The dashboard cannot skip the checks, so its messages name the whole command.
+const controls: Controls = { '--name': 'the field “Name”', '--no-check': '`swath submit FILE --no-check`' }
+
+const draftKeys = ['sweep', 'sweep file', 'sweep name', 'sweep directory'] as const
+
+// useDraftField is like useState for input that outlasts a reload.
+function useDraftField(
+  key: (typeof draftKeys)[number],
+  defaultValue: string,
+): [value: string, setValue: (value: string) => void] {
+  const [value, setValue] = useState(sessionStorage.getItem(key))
+  const store = (next: string) => {
+    setValue(next)
+    sessionStorage.setItem(key, next)
+  }
+  return [value ?? defaultValue, store]
+}
+
 export function SubmitPage() {
-  const [source, setSource] = useState(sessionStorage.getItem('sweep') ?? '')
-  const [file, setFile] = useState('sweep.yaml')
-  const [name, setName] = useState('')
-  const [dir, setDir] = useState('')
+  const connection = useEventStream('/api/events?quiet=true', {})
+  const home = useFetchedJson<Home>('/api/home', '')
+  const [source, setSource] = useDraftField('sweep', '')
+  const [file, setFile] = useDraftField('sweep file', 'sweep.yaml')
+  const [name, setName] = useDraftField('sweep name', '')
+  const [dir, setDir] = useDraftField('sweep directory', home?.work_dir ?? '')
   const [plan, setPlan] = useState<Plan | null>(null)
   const [error, setError] = useState('')
   const [busy, setBusy] = useState(false)
@@ -29,13 +51,6 @@ export function SubmitPage() {
   const area = useRef<HTMLTextAreaElement>(null)
 
   useEffect(() => {
-    getJsonWhenOnline<Home>('/api/home').then(
-      (h) => setDir(h.work_dir),
-      (e: Error) => setError(e.message),
-    )
-  }, [])
-  useEffect(() => {
-    sessionStorage.setItem('sweep', source)
     if (!source.trim()) {
       setPlan(null)
       return
@@ -65,9 +80,10 @@ export function SubmitPage() {
   }
   const submit = async () => {
     setBusy(true)
+    setError('')
     try {
       const s = await postAndDispatchChanged<Sweep>('/api/sweeps', { source, file, name, work_dir: dir })
-      sessionStorage.removeItem('sweep')
+      for (const key of draftKeys) sessionStorage.removeItem(key)
       navigate(`/sweep/${encodeURIComponent(s.name)}`)
     } catch (e) {
       setError((e as Error).message)
@@ -82,7 +98,7 @@ export function SubmitPage() {
   }
   const isValid = plan && plan.mistakes.length === 0
   return (
-    <Page breadcrumbs={[['new sweep', '/new']]}>
+    <Page breadcrumbs={[['new sweep', '/new']]} connection={connection}>
       <div class="submit">
         <section>
           <header class="head">
@@ -127,42 +143,53 @@ export function SubmitPage() {
             </label>
           </div>
         </section>
-        <section aria-live="polite">
-          <h2>Plan</h2>
-          {!plan && !error && <p class="quiet">The plan appears here as you type. Nothing runs before you submit.</p>}
-          {error && <ErrorMessage error={error} />}
-          {plan?.mistakes.map((problem, i) => (
-            <ProblemMessage key={i} problem={problem} onLocate={selectInEditor} />
-          ))}
-          {plan?.warnings.map((problem, i) => (
-            <ProblemMessage key={i} problem={problem} onLocate={selectInEditor} warning />
-          ))}
-          {isValid && (
-            <>
-              <p class="headline">
-                <b>{plan.trials < 0 ? 'Unlimited' : `${plan.exact ? '' : 'about '}${formatWithCommas(plan.trials)}`}</b>{' '}
-                {plan.trials === 1 ? 'trial' : 'trials'}, {plan.method}
-                {plan.metric && `, ${plan.goal} ${plan.metric}`}
-              </p>
-              {plan.excluded > 0 && (
-                <p class="quiet">{formatCount(plan.excluded, 'configuration')} excluded by constraints.</p>
-              )}
-              <NameValueList list={plan.parameters.map((p) => [p.name, p.values])} />
-              {plan.notes.map((n) => (
-                <p class="quiet" key={n}>
-                  <TextWithCode text={n} />
+        <PageControls.Provider value={controls}>
+          <section aria-live="polite">
+            <h2>Plan</h2>
+            {!plan && !error && <p class="quiet">The plan appears here as you type. Nothing runs before you submit.</p>}
+            {error && <ErrorMessage error={error} />}
+            {plan?.mistakes.map((problem, i) => (
+              <ProblemMessage key={i} problem={problem} onLocate={selectInEditor} />
+            ))}
+            {plan?.warnings.map((problem, i) => (
+              <ProblemMessage key={i} problem={problem} onLocate={selectInEditor} warning />
+            ))}
+            {isValid && (
+              <>
+                <p class="headline">
+                  <b>
+                    {plan.trials < 0 ? 'Unlimited' : `${plan.exact ? '' : 'about '}${formatWithCommas(plan.trials)}`}
+                  </b>{' '}
+                  {plan.trials === 1 ? 'trial' : 'trials'}, {plan.method}
+                  {plan.metric && `, ${plan.goal} ${plan.metric}`}
                 </p>
-              ))}
-              <button class="main" disabled={busy} onClick={() => void submit()}>
-                Submit{plan.trials > 0 ? ` ${formatCount(plan.trials, 'trial')}` : ''}
-              </button>
-              <h2>First trials</h2>
-              <div class="scroll">
-                <FirstTrialsTable plan={plan} />
-              </div>
-            </>
-          )}
-        </section>
+                {plan.excluded > 0 && (
+                  <p class="quiet">{formatCount(plan.excluded, 'configuration')} excluded by constraints.</p>
+                )}
+                <NameValueList list={plan.parameters.map((p) => [p.name, p.values])} />
+                {plan.notes.map((n) => (
+                  <p class="quiet" key={n}>
+                    <TextWithCode text={n} />
+                  </p>
+                ))}
+                {connection.state === 'records' ? (
+                  <p class="warning">
+                    No coordinator is running. To submit the sweep here, run <code>swath coordinator</code>, or save the
+                    file and run <code>swath run FILE</code>.
+                  </p>
+                ) : (
+                  <button class="main" disabled={busy || connection.state !== 'live'} onClick={() => void submit()}>
+                    Submit{plan.trials > 0 ? ` ${formatCount(plan.trials, 'trial')}` : ''}
+                  </button>
+                )}
+                <h2>First trials</h2>
+                <div class="scroll">
+                  <FirstTrialsTable plan={plan} />
+                </div>
+              </>
+            )}
+          </section>
+        </PageControls.Provider>
       </div>
     </Page>
   )

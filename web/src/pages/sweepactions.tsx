@@ -1,23 +1,61 @@
 // The buttons that change a whole sweep.
 
 import { sweepApiPath } from '../api/paths'
-import { postAndDispatchChanged, sendDelete } from '../api/requests'
+import { postAndDispatchChanged, sendDelete, userMayChangeSweepOf } from '../api/requests'
 import { type SweepDetails } from '../api/sweeps'
-import { ConfirmButton } from '../ui/confirm'
+import { ConfirmButton, useSweepForDialog } from '../ui/confirm'
 import { formatCount } from '../ui/format'
 import { RerunButton } from '../ui/rerun'
+import { type Controls, TextWithCode } from '../ui/textwithcode'
 import { navigate } from '../ui/url'
+
+// offeredActions says which actions have an effect on a sweep.
+function offeredActions(s: SweepDetails) {
+  const isRunning = s.state === 'running' && s.alive
+  return {
+    pause: isRunning,
+    retry: isRunning && s.outage !== undefined,
+    resume: s.state === 'paused' || s.state === 'cancelled' || (s.state === 'running' && !s.alive),
+    cancel: isRunning || (s.state === 'paused' && s.alive),
+    rerun: s.failed > 0 && s.state !== 'cancelling' && s.trainer !== 'imported',
+    remove: (s.state === 'finished' || s.state === 'cancelled') && s.running === 0,
+  }
+}
+
+// sweepControls returns the buttons of SweepActions by the commands that do the same.
+export function sweepControls(s: SweepDetails, isEditable: boolean): Controls {
+  if (!isEditable || !userMayChangeSweepOf(s.by)) return {}
+  const offered = offeredActions(s)
+  const buttons: [isOffered: boolean, command: string, title: string][] = [
+    [offered.pause, `swath pause ${s.name}`, 'Pause'],
+    [offered.retry, `swath resume ${s.name}`, 'Retry now'],
+    [offered.resume, `swath resume ${s.name}`, 'Resume'],
+    [offered.rerun, `swath rerun ${s.name} --failed`, 'Rerun failed'],
+  ]
+  return Object.fromEntries(
+    buttons.filter(([isOffered]) => isOffered).map(([, command, title]) => [command, `the button “${title}”`]),
+  )
+}
 
 export function SweepActions({ sweep: s }: { sweep: SweepDetails }) {
   const actionHandler = (action: string, body?: unknown) => () =>
     postAndDispatchChanged(`${sweepApiPath(s.id)}/${action}`, body)
-  const hasEnded = s.state === 'finished' || s.state === 'cancelled'
-  const ended = s.finished + s.failed + s.cancelled
-  const left = s.total >= 0 ? s.total - ended - s.running : -1
-  const rest = left > 0 ? `The remaining ${formatCount(left, 'trial')}` : 'The remaining trials'
+  const offered = offeredActions(s)
+  const left = (s.planned ?? s.total) - s.finished - s.failed - s.cancelled - s.running
+  const rest = left > 0 ? `The remaining ${formatCount(left, 'trial')}` : 'Any remaining trials'
+  const restartsTrials = s.state === 'cancelled' && s.cancelled > 0
   return (
     <>
-      {s.state === 'running' && s.alive && (
+      {offered.retry && (
+        <ConfirmButton
+          owner={s.by}
+          title="Retry now"
+          action="Retry now"
+          text="This ends the wait, and runs the trials that crashed in the outage again."
+          run={actionHandler('resume')}
+        />
+      )}
+      {offered.pause && (
         <ConfirmButton
           owner={s.by}
           title="Pause"
@@ -26,16 +64,16 @@ export function SweepActions({ sweep: s }: { sweep: SweepDetails }) {
           run={actionHandler('pause')}
         />
       )}
-      {(s.state === 'paused' || (s.state === 'running' && !s.alive)) && (
+      {offered.resume && (
         <ConfirmButton
           owner={s.by}
           title="Resume"
           action="Resume"
-          text={`${rest} can start again.`}
+          text={`${restartsTrials ? `This runs ${formatCount(s.cancelled, 'stopped trial')} again. ` : ''}${rest} can start.`}
           run={actionHandler('resume')}
         />
       )}
-      {!hasEnded && s.alive && (
+      {offered.cancel && (
         <ConfirmButton
           owner={s.by}
           title="Cancel"
@@ -45,7 +83,7 @@ export function SweepActions({ sweep: s }: { sweep: SweepDetails }) {
           run={actionHandler('cancel')}
         />
       )}
-      {s.failed > 0 && (
+      {offered.rerun && (
         <RerunButton
           sweep={s.id}
           title="Rerun failed"
@@ -53,26 +91,28 @@ export function SweepActions({ sweep: s }: { sweep: SweepDetails }) {
           run={actionHandler('rerun', { failed: true })}
         />
       )}
-      {/* The total of a cancelled sweep counts only started trials, so the number of remaining ones is unknown. */}
-      {s.state === 'cancelled' && (
-        <ConfirmButton
-          owner={s.by}
-          title="Resume"
-          action="Resume"
-          text={`${s.cancelled > 0 ? `This runs ${formatCount(s.cancelled, 'stopped trial')} again. ` : ''}Any remaining trials can start.`}
-          run={actionHandler('resume')}
-        />
-      )}
-      {hasEnded && s.running === 0 && (
-        <ConfirmButton
-          owner={s.by}
-          title="Remove"
-          danger
-          action="Remove permanently"
-          text={`This deletes ${s.name} and its ${formatCount(ended, 'trial')}, with all results, output, checkpoints and artifacts. It cannot be undone.`}
-          run={() => sendDelete(sweepApiPath(s.id)).then(() => navigate('/'))}
-        />
-      )}
+      {offered.remove && <RemoveButton sweep={s} />}
     </>
+  )
+}
+
+function RemoveButton({ sweep: s }: { sweep: SweepDetails }) {
+  const [current, dialogProps] = useSweepForDialog(s.id)
+  const trials = formatCount(s.finished + s.failed + s.cancelled, 'trial')
+  const warning = current?.removal_warning ? ` Warning: ${current.removal_warning}.` : ''
+  return (
+    <ConfirmButton
+      {...dialogProps}
+      owner={s.by}
+      title="Remove"
+      danger
+      action="Remove permanently"
+      text={
+        <TextWithCode
+          text={`This deletes ${s.name} and its ${trials}, with all results, output, checkpoints and artifacts. It cannot be undone.${warning}`}
+        />
+      }
+      run={() => sendDelete(sweepApiPath(s.id)).then(() => navigate('/'))}
+    />
   )
 }

@@ -6,7 +6,8 @@ import { postAndDispatchChanged, userMayChangeSweepOf } from '../api/requests'
 import { type EditResult, type SweepDetails } from '../api/sweeps'
 import { useThrottledRequest } from '../api/throttle'
 import { ErrorMessage } from '../ui/components'
-import { TextWithCode } from '../ui/textwithcode'
+import { PageControls, TextWithCode } from '../ui/textwithcode'
+import { sweepControls } from './sweepactions'
 
 // SweepFileEditor shows the sweep file. It can be edited while the sweep runs, for example to widen a range or change
 // the priority.
@@ -83,16 +84,27 @@ export function SweepFileEditor({ sweep, onSaved }: { sweep: SweepDetails; onSav
               {editResult &&
                 editResult.mistakes.length === 0 &&
                 (editResult.differences.length === 0 ? (
-                  <p class="quiet">No changes yet. Changes do not affect trials that have already started.</p>
+                  <p class="quiet">
+                    {text === sweep.source
+                      ? 'No changes yet. Changes do not affect trials that have already started.'
+                      : 'Only the text changes, not its meaning.'}
+                  </p>
                 ) : (
                   <pre>{editResult.differences.join('\n')}</pre>
                 ))}
-              {editResult?.mistakes.length === 0 && editResult.effects.map((e, i) => <p key={i}>{e}</p>)}
+              <PageControls.Provider value={sweepControls(sweep, true)}>
+                {editResult?.mistakes.length === 0 &&
+                  editResult.effects.map((e, i) => (
+                    <p key={i}>
+                      <TextWithCode text={e} />
+                    </p>
+                  ))}
+              </PageControls.Provider>
               <div class="buttons">
                 <button onClick={() => setText(null)}>Close</button>
                 <button
                   class="main"
-                  disabled={!editResult || editResult.mistakes.length > 0 || editResult.differences.length === 0}
+                  disabled={!editResult || editResult.mistakes.length > 0 || text === sweep.source}
                   onClick={() => void save()}
                 >
                   Apply changes

@@ -7,8 +7,10 @@ import { formatElapsedAndRemaining } from '../ui/elapsed'
 import { formatCount, formatWithCommas } from '../ui/format'
 import { Link } from '../ui/link'
 import { ProgressBar, SweepState } from '../ui/sweepstate'
+import { PageControls, TextWithCode } from '../ui/textwithcode'
 import { SweepOwner } from '../ui/users'
 import { StatusWarnings } from '../ui/warnings'
+import { sweepControls } from './sweepactions'
 
 interface SweepStatusProps {
   sweep: SweepDetails
@@ -34,20 +36,26 @@ export function SweepStatus({ sweep, connection, stoppedEarly, hasResults }: Swe
       {sweep.reused > 0 && <span>{sweep.reused} reused</span>}
       <ElapsedTime sweep={sweep} lastContact={connection.state === 'gone' ? connection.lastContact : undefined} />
       {sweep.description && <p class="about">{sweep.description}</p>}
-      {sweep.reason && <p class="about">{sweep.reason}</p>}
-      {sweep.read_from && <ObjectiveSourceNote from={sweep.read_from} sweep={sweep} />}
-      <StatusWarnings warnings={sweep.warnings} />
-      {!sweep.alive && sweep.state === 'running' && (
-        <p class="about">
-          To continue the sweep, run <code>swath resume {sweep.name}</code>.
-        </p>
-      )}
-      {sweep.alive && sweep.state === 'running' && sweep.why && (
-        <p class="about">The next trial is waiting: {sweep.why}</p>
-      )}
+      <PageControls.Provider value={sweepControls(sweep, connection.editable)}>
+        {sweep.reason && <StatusMessage text={sweep.reason} />}
+        {sweep.read_from && <ObjectiveSourceNote from={sweep.read_from} sweep={sweep} />}
+        <StatusWarnings warnings={sweep.warnings} />
+        {!sweep.alive && sweep.state === 'running' && (
+          <StatusMessage text={`To continue the sweep, run \`swath resume ${sweep.name}\`.`} />
+        )}
+        {sweep.alive && sweep.state === 'running' && sweep.why && (
+          <StatusMessage text={`The next trial is waiting: ${sweep.why}`} />
+        )}
+      </PageControls.Provider>
     </section>
   )
 }
+
+const StatusMessage = ({ text }: { text: string }) => (
+  <p class="about">
+    <TextWithCode text={text} />
+  </p>
+)
 
 // ObjectiveSourceNote says where the objective is read. It is folded away after a few trials, unless the metric is
 // ambiguous.

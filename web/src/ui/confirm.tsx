@@ -2,7 +2,12 @@
 
 import { type ComponentChildren } from 'preact'
 import { useRef, useState } from 'preact/hooks'
+import { useResponse } from '../api/hooks'
+import { sweepApiPath } from '../api/paths'
 import { otherOwnerNotice } from '../api/requests'
+import { type SweepDetails } from '../api/sweeps'
+import { ErrorMessage } from './components'
+import { withoutBackquotes } from './textwithcode'
 
 type ConfirmButtonProps = {
   title: string
@@ -11,6 +16,8 @@ type ConfirmButtonProps = {
   danger?: boolean
   main?: boolean
   owner?: string | undefined
+  isLoading?: boolean // the text is not up to date yet, so the action has to wait
+  onOpen?(): void
   run(): Promise<unknown>
 }
 
@@ -19,7 +26,7 @@ type ConfirmButtonProps = {
 // its place. Otherwise Stop would become Rerun when the trial ends.
 export const ConfirmButton = (p: ConfirmButtonProps) => <ButtonWithDialog key={p.title} {...p} />
 
-function ButtonWithDialog({ title, text, action, danger, main, owner, run }: ConfirmButtonProps) {
+function ButtonWithDialog({ title, text, action, danger, main, owner, isLoading, onOpen, run }: ConfirmButtonProps) {
   const dialog = useRef<HTMLDialogElement>(null)
   const [error, setError] = useState('')
   const [busy, setBusy] = useState(false)
@@ -33,7 +40,7 @@ function ButtonWithDialog({ title, text, action, danger, main, owner, run }: Con
       const { message } = e as Error
       // The dialog is gone if the sweep has changed meanwhile.
       if (dialog.current) setError(message)
-      else alert(`${title}: ${message}`)
+      else alert(`${title}: ${withoutBackquotes(message)}`)
     }
     setBusy(false)
   }
@@ -43,6 +50,7 @@ function ButtonWithDialog({ title, text, action, danger, main, owner, run }: Con
         class={main ? 'main' : ''}
         onClick={() => {
           setError('')
+          onOpen?.()
           dialog.current?.showModal()
         }}
       >
@@ -54,18 +62,22 @@ function ButtonWithDialog({ title, text, action, danger, main, owner, run }: Con
           {otherOwnerNotice(owner)}
           {text}
         </p>
-        {error && (
-          <p class="error" role="alert">
-            {error}
-          </p>
-        )}
+        {error && <ErrorMessage error={error} />}
         <div class="buttons">
           <button onClick={() => dialog.current?.close()}>Close</button>
-          <button class={danger ? 'danger' : 'main'} disabled={busy} onClick={() => void confirm()}>
+          <button class={danger ? 'danger' : 'main'} disabled={busy || isLoading} onClick={() => void confirm()}>
             {action}
           </button>
         </div>
       </dialog>
     </>
   )
+}
+
+// useSweepForDialog loads a sweep whenever a dialog opens, because the dialog's text depends on what the page does not
+// follow. The dialog's button needs the returned props.
+export function useSweepForDialog(sweep: string): [SweepDetails | undefined, { isLoading: boolean; onOpen(): void }] {
+  const [openings, setOpenings] = useState(0)
+  const { value, isCurrent } = useResponse<SweepDetails>(openings > 0 ? sweepApiPath(sweep) : '', openings)
+  return [isCurrent ? value : undefined, { isLoading: !isCurrent, onOpen: () => setOpenings(openings + 1) }]
 }

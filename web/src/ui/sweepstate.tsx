@@ -6,12 +6,11 @@ import { formatWithCommas } from './format'
 // ProgressBar is a bar with the states of a sweep's trials.
 export function ProgressBar({ sweep }: { sweep: Sweep }) {
   const ended = sweep.finished + sweep.failed + sweep.cancelled
-  const total = Math.max(sweep.total, ended + sweep.running, 1)
+  const planned = sweep.planned ?? sweep.total
+  const total = Math.max(planned, ended + sweep.running, 1)
   const widthStyle = (n: number) => ({ width: `${(100 * n) / total}%` })
   const text =
-    sweep.total < 0
-      ? `${formatWithCommas(ended)} ended`
-      : `${formatWithCommas(ended)} of ${formatWithCommas(sweep.total)}`
+    planned < 0 ? `${formatWithCommas(ended)} ended` : `${formatWithCommas(ended)} of ${formatWithCommas(planned)}`
   return (
     <span class="progress" role="img" aria-label={`${text}, ${sweep.failed} failed, ${sweep.running} running`}>
       <span class="bar">

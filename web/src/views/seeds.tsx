@@ -33,7 +33,7 @@ export function AddSeedsButtons({ sweep, conclusion }: { sweep: SweepDetails; co
           owner={sweep.by}
           title="Settle the winner"
           action="Add seeds"
-          text={`This adds seeds to the best configuration and its contenders until no other can be meaningfully better, at most ${formatCount(maxTrials, 'trial')}. Three fresh seeds then give an unbiased value. Unless the sweep file sets it under “settle”, the tolerance is the standard deviation between seeds. You can cancel at any time.`}
+          text={`This adds seeds to the best configuration and its contenders until no other can be meaningfully better, at most ${formatCount(maxTrials, 'trial')}. Three fresh seeds then give an unbiased value. Unless the sweep file sets it under “settle”, the tolerance is the standard deviation between seeds. You can cancel at any time.${sweep.out_of_time ? ' The time limit starts anew, and may end this before the winner is settled.' : ''}`}
           run={() => postAndDispatchChanged(`${sweepApiPath(sweep.id)}/settle`, {})}
         />
       )}
