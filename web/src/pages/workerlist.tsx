@@ -128,10 +128,10 @@ function TrialsLink({ sweep, indices }: { sweep: string; indices: number[] }) {
   const selection = isSingle ? `/${indices[0]}` : queryString({ where: `index in [${indices.join(', ')}]` })
   return (
     <div class="counted">
-      <Link to={`/sweep/${encodeURIComponent(sweep)}${selection}`} title={sweep}>
-        {sweep}
-      </Link>{' '}
-      <span class="quiet">{isSingle ? `trial ${indices[0]}` : formatCount(indices.length, 'trial')}</span>
+      <span title={sweep}>{sweep}</span>{' '}
+      <Link to={`/sweep/${encodeURIComponent(sweep)}${selection}`}>
+        {isSingle ? `trial ${indices[0]}` : formatCount(indices.length, 'trial')}
+      </Link>
     </div>
   )
 }
