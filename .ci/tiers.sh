@@ -40,7 +40,7 @@ owner_of() {
 	python/test_swath.py) say wheel ;;
 	python/test_optimize.py | python/test_servers.py) say optuna ;;
 	python/test_integrations.py) say callbacks ;;
-	web/test/numbers.test.mjs | web/test/elapsed.test.mjs) say web ;;
+	web/test/numbers.test.mjs | web/test/elapsed.test.mjs | web/test/outputtail.test.mjs) say web ;;
 	web/test/*) say browser ;;
 	esac
 }

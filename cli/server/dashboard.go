@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"swath/cli/home"
+	"swath/cli/progress"
 	"swath/cli/sweepfile"
 	"swath/coordinator"
 	"swath/coordinator/access"
@@ -170,7 +171,7 @@ func (p *Dashboard) buildServers(members *access.Authority, open func(context.Co
 	p.server = web.New(web.Options{
 		Open: open, IdleHome: p.idleHome, Public: p.publicURL, Prepare: sweepfile.PrepareRequest, BackUp: sweepfile.BackUpRequest,
 		Home: p.Config.Home, WorkDir: p.Config.WorkDir, Version: p.Version, Log: p.log, Hosts: hosts, Access: members,
-		OwnAccount: !p.usesTLS() && !p.Insecure,
+		OwnAccount: !p.usesTLS() && !p.Insecure, TimeLeft: new(progress.Estimator).TimeLeft,
 	})
 	p.http = p.server.HTTPServer()
 	if p.usesTLS() {

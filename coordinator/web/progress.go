@@ -99,10 +99,9 @@ func (s *Server) progressEventOf(ctx context.Context, c *coordinator.Coordinator
 	}
 	m := &progressEvent{
 		revisionEvent: revisionEventOf(revisionOf(p.Sweep, annotations), p.Counts.Running > 0),
-		Sweep:         summaryOf(&p.SweepStatus), RunningTrials: []results.Row{}, Workers: p.Workers, Slots: p.Slots,
+		Sweep:         s.liveSummaryOf(ctx, c, &p.SweepStatus), RunningTrials: []results.Row{}, Workers: p.Workers, Slots: p.Slots,
 		Notes: append([]string{}, p.AllWarnings.Notes()...), Warnings: apijson.FromWarnings(p.AllWarnings),
 	}
-	m.Sweep.WaitReason = describeWait(ctx, c, &p.SweepStatus)
 	if !p.State.Terminal() {
 		m.CooldownMillis = s.throttle.remainingCooldown().Milliseconds()
 	}

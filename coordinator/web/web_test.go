@@ -192,6 +192,7 @@ func TestAnswersAreAsDescribed(t *testing.T) {
 		{"get", "/api/sweeps/{sweep}/trials", "/api/sweeps/shapes/trials?where=lr+%3C+0.1&sort=-index&limit=2", ""},
 		{"get", "/api/sweeps/{sweep}/trials/{index}", "/api/sweeps/shapes/trials/4", ""},
 		{"get", "/api/sweeps/{sweep}/trials/{index}", "/api/sweeps/shapes/trials/5", ""},
+		{"get", "/api/sweeps/{sweep}/comparability", "/api/sweeps/shapes/comparability", ""},
 		{"get", "/api/sweeps/{sweep}/importance", "/api/sweeps/shapes/importance", ""},
 		{"get", "/api/sweeps/{sweep}/answer", "/api/sweeps/shapes/answer", ""},
 		{"get", "/api/sweeps/{sweep}/answer", "/api/sweeps/shapes/answer?labelled=true", ""},

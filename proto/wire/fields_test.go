@@ -98,7 +98,7 @@ func TestEveryFieldOfRecords(t *testing.T) {
 	}, cmpopts.IgnoreFields(sweeps.Trial{}, "Suggested", "Why", "Origin", "Preemptions", "Silent", "Machines", "FreshAfter", "Pruning", "Trained", "Lineage", "Past"))
 	everyField(t, func(w *sweeps.WorkerStatus) (sweeps.WorkerStatus, error) {
 		return WorkerFromProto(overTheWire(t, WorkerToProto(*w), &pb.Worker{})), nil
-	}, cmpopts.IgnoreFields(sweeps.Worker{}, "Prefetch", "Burst", "GPUsUnknown", "OwnGPU", "Agent"), cmpopts.IgnoreFields(sweeps.WorkerStatus{}, "RunningByUser"))
+	}, cmpopts.IgnoreFields(sweeps.Worker{}, "Prefetch", "Burst", "GPUsUnknown", "OwnGPU", "Agent"), cmpopts.IgnoreFields(sweeps.WorkerStatus{}, "RunningByUser", "RunningTrials", "IsCordoned"))
 	everyField(t, func(a *sweeps.Artifact) (sweeps.Artifact, error) {
 		return ArtifactFromProto(overTheWire(t, ArtifactToProto(*a), &pb.Artifact{})), nil
 	})

@@ -36,7 +36,7 @@ import filters from './filters.json'
 
 test('a single = in a filter means ==, except within a text', () => {
   assert.equal(
-    fixEqualsAndQuoteValues('a = 1 && b != 2 && c <= 3 && d == "x = y" && e = \'=\' && f="='),
+    fixEqualsAndQuoteValues('a = 1 && b != 2 && c <= 3 && d == "x = y" && e = \'=\' && f="=', []),
     'a == 1 && b != 2 && c <= 3 && d == "x = y" && e == \'=\' && f=="=',
   )
 })

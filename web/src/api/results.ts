@@ -67,7 +67,7 @@ export interface StoredModel {
 // Effect is what a parameter does.
 export interface Effect {
   parameter: string
-  sentence: string // empty if there are too few trials to tell
+  sentence: string // empty if no effect was found
   ci: number | null
   step?: number // at which the trials were compared, if some were stopped early
   interacts?: boolean // which level is better depends on the other parameters
@@ -112,7 +112,8 @@ export interface Conclusion {
   count: number
   tradeoffs?: Configuration[] // of several goals
   effects: Effect[] // the largest first
-  unclear?: string[]
+  unclear?: string[] // the parameters about which the trials show nothing
+  effect_notes?: string[] // about these, and those without an effect
   names: string[] // the parameters in which configurations differ
 }
 

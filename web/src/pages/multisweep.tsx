@@ -1,7 +1,7 @@
 // The page of several sweeps: the winners of each, and the views of all their trials together.
 
 import { useContext, useState } from 'preact/hooks'
-import { useResponse, useSettledText } from '../api/hooks'
+import { useFetchedJson, useResponse, useSettledText } from '../api/hooks'
 import { queryString, sweepApiPath, trialPagePath } from '../api/paths'
 import { getJsonWithRetries, userMayChangeSweepOf } from '../api/requests'
 import { type Conclusion, type Winner } from '../api/results'
@@ -55,6 +55,10 @@ function SweepWinners({ trials, sweeps, alive }: { trials: Trials; sweeps: Sweep
     async () => setWinners(Object.fromEntries(await Promise.all(sweeps.map(loadWinners))) as typeof winners),
     [trials.data.revision],
   )
+  const comparability = useFetchedJson<{ reasons: string[] }>(
+    `${sweepApiPath(trials.sweep)}/comparability`,
+    trials.data.revision.settings,
+  )
   const winnersOf = (sweep: Sweep) => winners[sweep.id]?.filter((w) => w.feasible) ?? []
   const cost = (sweep: Sweep) => (trials.maximize ? -1 : 1) * (winnersOf(sweep)[0]?.score.value ?? NaN)
   const sorted = [...sweeps].sort((a, b) => (trials.isRankable && cost(a) - cost(b)) || 0)
@@ -62,8 +66,12 @@ function SweepWinners({ trials, sweeps, alive }: { trials: Trials; sweeps: Sweep
     <section aria-label="Sweeps">
       <header class="head">
         <h1>{sweeps.length} sweeps</h1>
-        {!trials.objective && <span class="quiet">They have different objectives, so no trial is the best.</span>}
       </header>
+      {comparability?.reasons.map((reason) => (
+        <p class="about warning" key={reason}>
+          <b>Not comparable:</b> {reason}
+        </p>
+      ))}
       <div class="scroll">
         <table class="list">
           <thead>

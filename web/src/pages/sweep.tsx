@@ -12,10 +12,12 @@ import { TrialKind, Trials } from '../trials/trials'
 import { ErrorMessage } from '../ui/components'
 import { formatWithCommas } from '../ui/format'
 import { Page, loadingPage } from '../ui/page'
+import { PageControls } from '../ui/textwithcode'
+import { ResultWarnings } from '../ui/warnings'
 import { FailureReasons } from '../views/failures'
 import { Summary, SummaryDetails } from '../views/summary'
 import { TrialViews, WithFilter } from '../views/trialviews'
-import { SweepActions } from './sweepactions'
+import { SweepActions, sweepControls } from './sweepactions'
 import { SweepFileEditor } from './sweepfile'
 import { SweepStatus } from './sweepstatus'
 
@@ -112,15 +114,21 @@ function SweepResults({ trials, sweep, onShown, onTagged }: SweepResultsProps) {
     if (isComplete) onShown(revision.progress)
   }, [isComplete, revision.progress, onShown])
 
+  const mayChange = sweep.editable === true && userMayChangeSweepOf(sweep.by)
   const summary = { model: textModel, sweep, conclusion, winners: winners?.value }
   return (
     <TrialViews
       model={model}
       textModel={textModel}
       failures={<FailureReasons model={textModel} />}
-      // The summary already reports an ambiguous metric.
-      warnings={sweep.warnings.filter((w) => !(w.kind === 'ambiguous' && sweep.in_doubt))}
-      onTagged={sweep.editable && userMayChangeSweepOf(sweep.by) ? onTagged : undefined}
+      warnings={
+        <PageControls.Provider value={sweepControls(sweep, mayChange)}>
+          {/* The summary already reports an ambiguous metric. */}
+          <ResultWarnings warnings={sweep.warnings.filter((w) => !(w.kind === 'ambiguous' && sweep.in_doubt))} />
+        </PageControls.Provider>
+      }
+      onTagged={mayChange ? onTagged : undefined}
+      canRerun={mayChange && sweep.trainer !== 'imported' && sweep.state !== 'cancelling'}
       scatter={!conclusion?.tradeoffs}
       isBuiltIn={Boolean(sweep.trainer)}
       summary={<Summary {...summary} isLoading={isLoading} />}

@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks'
 import { useFetchedJson } from '../api/hooks'
 import { queryString, sweepApiPath } from '../api/paths'
 import { userMaySubmit } from '../api/requests'
+import { type Winner } from '../api/results'
 import { type Sweep } from '../api/sweeps'
 import { displayFactorOf, labelOf } from '../trials/labels'
 import { Select } from '../ui/controls'
@@ -21,7 +22,7 @@ import { Link } from '../ui/link'
 import { ProgressBar, SweepState, displayedSweepState } from '../ui/sweepstate'
 import { TextWithCode, withoutBackquotes } from '../ui/textwithcode'
 import { useUrlParam } from '../ui/url'
-import { describeMean, useWinners } from '../views/winner'
+import { describeMean } from '../views/winner'
 
 type SortKey = 'name' | 'state' | 'by' | 'created'
 
@@ -175,7 +176,10 @@ function SweepRow({
   chosen: boolean | undefined
   onToggle(): void
 }) {
-  const [best] = useWinners(s.metric && s.finished > 0 ? s.id : '', resultsKey(s, alive)).winners
+  const best = useFetchedJson<Winner[]>(
+    s.metric && s.finished > 0 ? `${sweepApiPath(s.id)}/best` : '',
+    resultsKey(s, alive),
+  )?.[0]
   const changed = useFetchedJson<string[]>(
     previous && userMaySubmit() ? `${sweepApiPath(s.id)}/changes${queryString({ since: previous.id })}` : '',
     [s.ended, s.edition, previous?.edition].join(),

@@ -2,8 +2,10 @@
 
 import { useLayoutEffect, useState } from 'preact/hooks'
 import { type ProgressUpdate, useEventStream } from '../api/events'
+import { useFetchedJson } from '../api/hooks'
 import { queryString, sweepApiPath } from '../api/paths'
 import { RefusedError, getJsonWhenOnline, postAndDispatchChanged, userMayChangeSweepOf } from '../api/requests'
+import { type SweepDetails } from '../api/sweeps'
 import { delayBackgroundRequests, useThrottledRequest } from '../api/throttle'
 import { type TrialDetails, type TrialRow, hasEnded, isMeasured, parseNumberOrNaN } from '../api/trials'
 import { displayFactorOf, labelOf, setLabels } from '../trials/labels'
@@ -27,7 +29,6 @@ import { type LogEvent, TrialOutput, noOutput, withLogEvent } from './trialoutpu
 function useTrial(sweep: string, index: number, attempt: string) {
   const [{ trial, error }, setLoaded] = useState<{ trial?: TrialDetails | undefined; error?: Error }>({})
   const [output, setOutput] = useState(noOutput)
-  const [owner, setOwner] = useState<string>()
   const [latestEvent, setLatestEvent] = useState<unknown>() // that may have changed the trial
   const load = () =>
     getJsonWhenOnline<TrialDetails>(`${sweepApiPath(sweep)}/trials/${index}`).then(
@@ -44,7 +45,6 @@ function useTrial(sweep: string, index: number, attempt: string) {
     sweep: (data) => {
       const update = data as ProgressUpdate
       delayBackgroundRequests(update.rest, update.ended)
-      setOwner(update.sweep.by)
       setLatestEvent(update)
     },
     log: (data) => setOutput((old) => withLogEvent(old, data as LogEvent)),
@@ -53,7 +53,7 @@ function useTrial(sweep: string, index: number, attempt: string) {
       setLatestEvent(data) // the sweep may have been removed
     },
   })
-  return { trial, error, output, owner, connection, load }
+  return { trial, error, output, connection, load }
 }
 
 const isNotFound = (error: Error): boolean => error instanceof RefusedError && error.status === 404
@@ -70,7 +70,8 @@ function NoTrial({ error }: { error: Error | undefined }) {
 
 export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
   const [attempt, setAttempt] = useUrlParam('attempt', '')
-  const { trial, error, output, owner, connection, load } = useTrial(sweep, index, attempt)
+  const { trial, error, output, connection, load } = useTrial(sweep, index, attempt)
+  const { by: owner, trainer } = useFetchedJson<SweepDetails>(sweepApiPath(sweep), connection.state) ?? {}
   const path: [string, string][] = [
     [sweep, `/sweep/${encodeURIComponent(sweep)}`],
     [`trial ${index}`, `/sweep/${encodeURIComponent(sweep)}/${index}`],
@@ -110,7 +111,8 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
           />
         ) : (
           ended &&
-          editable && (
+          editable &&
+          trainer !== 'imported' && (
             <RerunButton
               sweep={sweep}
               title="Rerun"

@@ -25,7 +25,9 @@ const clearedFields: Partial<SweepDetails> = {
   out_of_time: undefined,
   reason: undefined,
   why: undefined,
-  may_hang: undefined,
+  outage: undefined,
+  planned: undefined,
+  expected_end: undefined,
 }
 
 export class SweepFeed {

@@ -2,6 +2,7 @@
 
 import { type ComponentChildren, Component } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
+import { TextWithCode } from './textwithcode'
 
 // memo renders a component again only if one of its props has changed. So a figure is drawn only for a new model.
 export const memo = <P extends object>(Inner: (props: P) => ComponentChildren) =>
@@ -58,7 +59,7 @@ export function useRerenderOnInterval(milliseconds = 1000): void {
 
 export const ErrorMessage = ({ error }: { error: string }) => (
   <p class="error" role="alert">
-    {error}
+    <TextWithCode text={error} />
   </p>
 )
 

@@ -212,11 +212,12 @@ function DetailCards({ importances, ...p }: SummaryProps & { importances: Import
           <div class="answer cards">{rest.map(renderCard)}</div>
         </details>
       )}
-      {unclear.length > 0 && (
-        <p class="quiet unclear">
-          Too few trials to estimate the effect of {unclear.map((n) => short.get(n) ?? n).join(', ')}.
-        </p>
-      )}
+      {hasEffectCards &&
+        conclusion.effect_notes?.map((note) => (
+          <p key={note} class="quiet unclear">
+            {note}.
+          </p>
+        ))}
     </>
   )
 }

@@ -1,9 +1,7 @@
 // The table of the trials. Only the visible rows are in the page, so large tables are fast.
 
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { isMultiSweep, queryString, sweepApiPath, trialPagePath } from '../api/paths'
-import { postAndDispatchChanged } from '../api/requests'
-import { hasEnded } from '../api/trials'
+import { queryString, sweepApiPath, trialPagePath } from '../api/paths'
 import { withUrlPrefix } from '../api/urlprefix'
 import { type Column, columnTitle } from '../trials/column'
 import { useSelection } from '../trials/hooks'
@@ -11,11 +9,11 @@ import { lazyValuesOf } from '../trials/memoize'
 import { type SweepModel, stateOf } from '../trials/model'
 import { TrialKind } from '../trials/trials'
 import { TrialStateBadge, memo } from '../ui/components'
-import { formatCount, formatDuration, formatWithCommas } from '../ui/format'
+import { formatDuration, formatWithCommas } from '../ui/format'
 import { Link } from '../ui/link'
-import { RerunButton } from '../ui/rerun'
 import { StarButton } from '../ui/tags'
-import { urlParams, useUrlParam } from '../ui/url'
+import { useUrlParam } from '../ui/url'
+import { SelectionActions } from './selectionactions'
 
 const rowHeight = 25
 const overscanRows = 5 // extra rows above and below the visible rows
@@ -41,13 +39,13 @@ function tableColumns(model: SweepModel): Column[] {
   ]
 }
 
-export const TrialTable = memo(function TrialTable({
-  model,
-  onTagged,
-}: {
+interface TrialTableProps {
   model: SweepModel
   onTagged: (() => void) | undefined
-}) {
+  canRerun: boolean
+}
+
+export const TrialTable = memo(function TrialTable({ model, onTagged, canRerun }: TrialTableProps) {
   const [sort, setSort] = useUrlParam('sort', '')
   const box = useRef<HTMLDivElement>(null)
   const [top, setTop] = useState(0)
@@ -238,7 +236,7 @@ export const TrialTable = memo(function TrialTable({
           <p class="empty">{model.rows === 0 ? 'No trial has started yet.' : 'No trial matches the filter.'}</p>
         )}
       </div>
-      <SelectionActions model={model} editable={onTagged !== undefined} />
+      <SelectionActions model={model} canRerun={canRerun} />
     </section>
   )
 })
@@ -313,50 +311,4 @@ function columnWidthInCharacters(model: SweepModel, column: Column): number {
     longest = Math.max(longest, text.length)
   }
   return Math.min(32, longest + (column.name === 'index' ? 3 : 0)) // for the star
-}
-
-// SelectionActions has the actions for the selected trials.
-function SelectionActions({ model, editable }: { model: SweepModel; editable: boolean }) {
-  const { selection } = model
-  if (selection.trials.size === 0)
-    return (
-      <p class="note">
-        Click rows, lines or dots to select trials, then compare or hide them. Shift-click selects a range of rows.
-      </p>
-    )
-  const list = [...selection.trials].sort((a, b) => a - b)
-  const hide = () => {
-    urlParams.set('hide', [...new Set([...model.view.shown.hidden, ...list])].join())
-    selection.select([])
-  }
-  const haveEnded = list.every((t) => hasEnded(model.textOf(model.column('state'), model.rowOfTrial(t))))
-  return (
-    <p class="note selection">
-      {formatCount(list.length, 'trial')} selected:{' '}
-      {list.length > 1 && (
-        <Link class="button" to={`/compare/${encodeURIComponent(model.sweep)}?trials=${list.join()}`}>
-          Compare
-        </Link>
-      )}
-      {list.length === 1 && (
-        <Link class="button" to={trialPagePath(model.sweep, list[0]!)}>
-          Open
-        </Link>
-      )}
-      <button onClick={hide}>Hide</button>
-      {editable && haveEnded && !isMultiSweep(model.sweep) && (
-        <RerunButton
-          sweep={model.sweep}
-          title="Rerun"
-          text={`${list.length === 1 ? `Trial ${list[0]} runs` : `The ${formatCount(list.length, 'trial')} run`} again with the same parameters. The new results replace the old ones.`}
-          run={() =>
-            postAndDispatchChanged(`${sweepApiPath(model.sweep)}/rerun`, { indices: list }).then(() =>
-              selection.select([]),
-            )
-          }
-        />
-      )}
-      <button onClick={() => selection.select([])}>Clear</button>
-    </p>
-  )
 }

@@ -2,13 +2,11 @@
 
 import { type ComponentChildren } from 'preact'
 import { isMultiSweep } from '../api/paths'
-import { type Warning } from '../api/sweeps'
 import { type Artifact } from '../api/trials'
 import { type TrialData } from '../trials/data'
 import { type FilteredTrials, useFilteredTrials } from '../trials/hooks'
 import { SweepModel } from '../trials/model'
 import { TrialKind } from '../trials/trials'
-import { ResultWarnings } from '../ui/warnings'
 import { SweepGallery } from './artifacts'
 import { Curves } from './curves'
 import { FilterBar } from './filter'
@@ -32,7 +30,8 @@ interface TrialViewsProps {
   model: SweepModel
   textModel: SweepModel // see useModelAfterFigures
   onTagged: (() => void) | undefined // missing if the user may not change the trials
-  warnings?: Warning[]
+  canRerun?: boolean
+  warnings?: ComponentChildren // shown above the summary
   scatter?: boolean
   isBuiltIn?: boolean // whether a built-in trainer has saved the images
   summary?: ComponentChildren // shown beside the curves
@@ -57,7 +56,7 @@ export function TrialViews({ model, textModel, scatter = true, isBuiltIn, ...p }
   return (
     <>
       <FilterBar model={textModel} />
-      <ResultWarnings warnings={p.warnings ?? []} />
+      {p.warnings}
       <div class="answer overview">
         {p.summary}
         {model.singleValued ? <SearchProgress model={model} height={300} /> : hasCurves && <Curves model={model} />}
@@ -67,7 +66,7 @@ export function TrialViews({ model, textModel, scatter = true, isBuiltIn, ...p }
       <div class="views alone first">
         {!isMultiSweep(model.sweep) && <SweepGallery model={textModel} showIf={isBuiltIn ? areGenerated : areAny} />}
         <SweepMetrics model={textModel} />
-        <TrialTable model={textModel} onTagged={p.onTagged} />
+        <TrialTable model={textModel} onTagged={p.onTagged} canRerun={p.canRerun ?? false} />
       </div>
       {p.children}
       <div class={several ? 'views' : 'views alone'}>

@@ -10,11 +10,6 @@ import { copyText } from '../ui/copy'
 import { formatBytes, formatCount, formatNumber } from '../ui/format'
 import { TextWithCode } from '../ui/textwithcode'
 
-// useWinners returns a sweep's winners. Without a sweep, there are none.
-export const useWinners = (sweep: string, reloadKey: unknown): { winners: Winner[] } => ({
-  winners: useFetchedJson<Winner[]>(sweep && `${sweepApiPath(sweep)}/best`, reloadKey) ?? [],
-})
-
 // describeMean says what a score is the mean of. It is empty for the result of one trial.
 export const describeMean = ({ count, basis }: Score): string =>
   count > 1 || basis !== 'trial' ? `mean of ${formatCount(count, basis)}` : ''
