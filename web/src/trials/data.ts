@@ -50,7 +50,7 @@ export function rowOfIndex({ columns }: TrialData, index: number): number {
 }
 
 // withUpdates returns the trials with the latest values of the stream. Only the coordinator adds columns and
-// categories, so a value without one is missing until the columns are loaded again.
+// categories, so a value without one waits until the columns are loaded again.
 export function withUpdates(data: TrialData, updates: Map<number, TrialUpdate>): TrialData {
   if (updates.size === 0) return data
   let rows = data.rows
@@ -69,11 +69,14 @@ export function withUpdates(data: TrialData, updates: Map<number, TrialUpdate>):
   return { ...data, rows, columns }
 }
 
+export const hasNewCategory = ({ columns }: TrialData, update: TrialUpdate): boolean =>
+  columns.some((column) => column.literals && column.name in update.cells && valueIn(update, column) === undefined)
+
 function valueIn(update: TrialUpdate, { of, name, literals }: Column): number | undefined {
   if (of === 'kind' || of === 'eligible' || of === 'configuration') return update[of]
   const cell = update.cells[name]
   if (cell === undefined) return undefined
-  if (!literals) return parseNumberOrNaN(cell)
+  if (!literals || cell === 'NaN') return parseNumberOrNaN(cell)
   const category = literals.findIndex((literal) => literal === cell || Number(literal) === cell)
-  return category < 0 ? NaN : category
+  return category < 0 ? undefined : category
 }

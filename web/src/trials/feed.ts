@@ -7,9 +7,9 @@ import { RefusedError, getJsonWhenOnline, withRetries } from '../api/requests'
 import { type SweepDetails } from '../api/sweeps'
 import { Throttle, delayBackgroundRequests } from '../api/throttle'
 import { hasEnded } from '../api/trials'
-import { type TrialData, loadTrialData, withUpdates } from './data'
+import { type TrialData, hasNewCategory, loadTrialData, withUpdates } from './data'
 import { setLabels } from './labels'
-import { TrialKind, Trials } from './trials'
+import { Trials } from './trials'
 
 export interface SweepSnapshot {
   sweeps: SweepDetails[] // empty until they are loaded, and once one is removed
@@ -85,10 +85,12 @@ export class SweepFeed {
   private loadIfBehind(): void {
     const [{ data }, { latest }] = [this.loaded, this]
     if (!data || !latest) return
+    if (this.isBehind(data) || this.endedTrials.size > 0) return this.loading.schedule()
+    if ((latest.reported_at ?? 0) <= data.read_at) return
     const isKnown = (metric: string) => data.columns.some((c) => c.of === 'metric' && c.label === metric)
     const hasNewMetric = latest.running?.some((trial) => !Object.keys(trial.metrics).every(isKnown))
-    if (this.isBehind(data) || this.endedTrials.size > 0 || hasNewMetric) this.loading.schedule()
-    else if ((latest.reported_at ?? 0) > data.read_at) this.refreshing.schedule()
+    if (hasNewMetric || this.runningTrials.some(([, update]) => hasNewCategory(data, update))) this.loading.schedule()
+    else this.refreshing.schedule()
   }
 
   private async load(): Promise<void> {
@@ -137,12 +139,17 @@ export class SweepFeed {
     }
   }
 
+  private get runningTrials(): [index: number, TrialUpdate][] {
+    const { running = [], more } = this.latest ?? {}
+    return more ? running.map(({ index }) => [index, more[index]!]) : []
+  }
+
   private snapshot(): SweepSnapshot {
     const [{ sweeps, data }, { latest }] = [this.loaded, this]
-    const current = Object.entries(latest?.more ?? {}).filter(([, { kind }]) => kind === TrialKind.running)
+
     // After an edit, the stream's values may be those of another objective.
     const isSameFile = latest?.revision.settings === data?.revision.settings
-    const updates = new Map([...this.endedTrials, ...current.map(([index, u]) => [Number(index), u] as const)])
+    const updates = new Map([...this.endedTrials, ...this.runningTrials])
     return {
       ...this.loaded,
       sweeps: sweeps.map((s) =>

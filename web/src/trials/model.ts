@@ -144,8 +144,8 @@ export class SweepModel extends Trials {
 
 // stateOf says how a trial has ended, or what sets it apart from the other finished ones.
 export function stateOf(model: SweepModel, row: number): string {
-  const kind = model.kinds[row]
-  if (kind === TrialKind.diverged) return 'diverged'
-  if (kind !== TrialKind.finished && kind !== TrialKind.short) return model.textOf(model.column('state'), row)
+  const kind = model.kinds[row]!
+  if (kind === TrialKind.pending) return model.textOf(model.column('state'), row) // it may be waiting on a worker
+  if (kind !== TrialKind.finished && kind !== TrialKind.short) return model.kindNames[kind]!
   return model.isBaseline(row) ? 'baseline' : model.eligible[row] ? 'finished' : 'infeasible'
 }

@@ -78,6 +78,7 @@ function ButtonWithDialog({ title, text, action, danger, main, owner, isLoading,
 // follow. The dialog's button needs the returned props.
 export function useSweepForDialog(sweep: string): [SweepDetails | undefined, { isLoading: boolean; onOpen(): void }] {
   const [openings, setOpenings] = useState(0)
-  const { value, isCurrent } = useResponse<SweepDetails>(openings > 0 ? sweepApiPath(sweep) : '', openings)
-  return [isCurrent ? value : undefined, { isLoading: !isCurrent, onOpen: () => setOpenings(openings + 1) }]
+  const response = useResponse<SweepDetails>(openings > 0 ? sweepApiPath(sweep) : '', openings)
+  const isCurrent = openings === 0 || response?.reloadKey === openings
+  return [isCurrent ? response?.value : undefined, { isLoading: !isCurrent, onOpen: () => setOpenings(openings + 1) }]
 }
