@@ -12,8 +12,7 @@
 // # Data in the browser
 //
 // The dashboard keeps the trials of an open sweep as numeric columns and filters them in the browser, so brushing needs no
-// request. The browser evaluates most filter expressions itself. The coordinator, which supports the whole language, also
-// evaluates them, and its answer is final. Tabs that show the same sweep share one watch. A tab detects a missed update from the
-// trial counts, and reloads the sweep. Plots with thousands of lines are drawn by counting the lines that cross each pixel, so no
-// trial is left out.
+// request. The browser evaluates simple filter expressions itself, and leaves the others to the coordinator. Tabs that show the same
+// sweep share one watch. A tab detects a missed update from the [revision], and loads the columns again. Plots with thousands of lines
+// are drawn by counting the lines that cross each pixel, so no trial is left out.
 package web

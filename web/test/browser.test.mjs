@@ -305,7 +305,7 @@ test('a cleared filter stays cleared, even if the page is left before the coordi
   await page.waitForURL(/where=/)
   const held = []
   await page.route(/\/match\?/, (route) => held.push(route))
-  await filter.fill('note contains "appendix"')
+  await filter.fill('note matches "appendix"')
   await waitUntil('the request', () => held.length > 0)
   await filter.fill('')
   await waitUntil('all trials', async () => !(await isFiltered()))

@@ -90,7 +90,7 @@ test('a running trial is marked in the heat map, and too few trials give no impo
   t.after(release)
   const page = await newPage(t)
   await page.goto('/sweep/heat')
-  await page.getByText('Too few trials to estimate the effect of a, b.').waitFor()
+  await page.getByText('There are too few trials to tell the effect of a, b.').waitFor()
   await page
     .getByRole('cell', { name: /0\.125/ })
     .first()
@@ -99,7 +99,7 @@ test('a running trial is marked in the heat map, and too few trials give no impo
   assert.doesNotMatch(await waitForFigureSvg(page, 'Heat map', />running</), />0\.125</)
   await page.locator('.status', { hasText: '3 of 4' }).waitFor()
   await Promise.all([page.waitForResponse(/\/importance/), page.reload()])
-  await page.getByText('Too few trials to estimate the effect of a, b.').waitFor()
+  await page.getByText('There are too few trials to tell the effect of a, b.').waitFor()
   assert.equal(await region(page, 'Parameter importance').count(), 0)
 })
 
