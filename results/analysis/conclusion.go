@@ -47,6 +47,8 @@ type Conclusion struct {
 	OtherMetrics []OtherMetric `json:"others,omitempty"`
 	// AllStoppedEarly is true if all trials with a result were stopped early. Only then do their values count.
 	AllStoppedEarly bool `json:"short,omitempty"`
+	// AllTied is true if no configuration is the best, because all feasible ones have the same result.
+	AllTied bool `json:"tied,omitempty"`
 	// Adaptive is true if a search chose the configurations from earlier results.
 	Adaptive bool `json:"adaptive,omitempty"`
 	// IdenticalSeeds is true if all seeds gave the same result. The intervals then reflect only rounding.

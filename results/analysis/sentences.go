@@ -111,6 +111,7 @@ func (c *Conclusion) mainSentences() (sentences []string) {
 		add("%s", c.paretoFrontSentence())
 		c.shortLead = "Pareto front: " + plural.Count(len(c.ParetoFront), "configuration") + "."
 	case allTied(c.feasible):
+		c.AllTied = true
 		add("No configuration is best: all %d have the same %s, %s.", len(c.feasible), metric, results.FormatNumber(float64(best.Mean)))
 	case c.file.ChangesParametersDuringTraining():
 		sentences = c.populationSentences(extreme)

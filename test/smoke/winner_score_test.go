@@ -68,6 +68,11 @@ func (c *contest) checkScores(printed string) {
 		"GET /best":   decodeLines[[]scoredWinner](c.t, c.get(api+"/best"))[0],
 		"GET /answer": decodeLines[scoredSummary](c.t, c.get(api+"/answer"))[0].winners(),
 	}
+	for _, s := range decodeLines[struct{ Standings analysis.Standings }](c.t, c.get(api+"/answer?labelled=true"))[0].Standings.Leaders {
+		if s.Place == 0 {
+			outputs["the leaderboard"] = append(outputs["the leaderboard"], scoredWinner{s.BestTrial, s.Score})
+		}
+	}
 	if status.Parts != nil {
 		outputs["the table of status"] = status.Table.Rows
 	}

@@ -95,6 +95,7 @@ export interface Conclusion {
   answer: string // in sentences; empty before there is a result
   lines?: SummaryLine[] // what belongs beside the winner
   own_notes?: string[] // with parts: the notes that do not come from a part
+  tied?: boolean // no configuration is the best, because all have the same result
   adaptive?: boolean // a search chose the configurations from earlier results
   // Once the sweep has added seeds to settle its best configuration.
   settle?: { settled: boolean; unfinished: boolean; text: string }

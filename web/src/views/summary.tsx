@@ -49,9 +49,8 @@ function titleOf(model: SweepModel, conclusion: Conclusion | undefined, baseTitl
 // rankedConfigurations returns the configurations that have a result, the best first. It is empty if none can be called
 // the best.
 function rankedConfigurations(conclusion: Conclusion | undefined): Configuration[] {
-  const configurations = (conclusion?.settings ?? []).filter((s) => s.mean !== null && !s.over)
-  const same = configurations.length > 1 && configurations.every((s) => s.mean === configurations[0]!.mean)
-  return !conclusion?.goal || same || conclusion.tradeoffs || conclusion.parts ? [] : configurations
+  if (!conclusion?.goal || conclusion.tied || conclusion.tradeoffs || conclusion.parts) return []
+  return conclusion.settings.filter((s) => s.mean !== null && !s.over)
 }
 
 interface SummaryProps {
