@@ -1,6 +1,7 @@
 package curves
 
 import (
+	"slices"
 	"strconv"
 
 	"swath/internal/lazyregexp"
@@ -12,13 +13,17 @@ import (
 var numberedEpoch = lazyregexp.New(`(?i)\bepoch['"]?[ :=\[#]*(\d+)(?:[^\d.]|\.\D|$)`)
 
 // epochMetrics returns the metrics of a sweep whose steps count epochs. Steps are stored without a unit. A built-in trainer declares it, and
-// for a script's objective, the output has to show it. from is the objective's source, and may be zero.
+// for a script, the output has to show it. from is the objective's source, and may be zero.
 func (c *Curves) epochMetrics(id sweeps.SweepID, file *spec.Spec, from sweeps.MetricSource) sweeps.EpochMetrics {
 	switch {
 	case file.Trainer != "":
 		return c.cfg.EpochMetrics[file.Trainer]
-	case from.Line != "" && c.countsEpochs(trialMetric{sweeps.TrialKey{Sweep: id, Index: from.Trial}, from.Metric}):
-		return sweeps.EpochMetrics{file.Objective.Name}
+	case from.Line != "":
+		names := c.curvesInEpochs(trialMetric{sweeps.TrialKey{Sweep: id, Index: from.Trial}, from.Metric})
+		if names != nil && !slices.Contains(names, file.Objective.Name) { // it is derived from the printed metric
+			return slices.Concat(names, sweeps.EpochMetrics{file.Objective.Name})
+		}
+		return names
 	}
 	return nil
 }
@@ -29,22 +34,20 @@ type trialMetric struct {
 	metric string
 }
 
-// countsEpochs reports whether a curve ends at the last epoch that its trial has printed. A curve whose steps count batches
-// ends elsewhere. After an error, steps keep their name.
-func (c *Curves) countsEpochs(key trialMetric) bool {
-	if counts, known := c.epochCurves.Get(key); known {
-		return counts
+// curvesInEpochs returns the curves of a trial that end at the last epoch that it has printed, or nil if the given curve does not.
+// A curve whose steps count batches ends elsewhere. After an error, steps keep their name.
+func (c *Curves) curvesInEpochs(key trialMetric) (names sweeps.EpochMetrics) {
+	if names, known := c.epochCurves.Get(key); known {
+		return names
 	}
-	trials, err := c.store.Rows(key.Sweep, []int64{key.Index})
+	trials, err := c.TrialsAt(key.Sweep, []int64{key.Index})
 	if err != nil || len(trials) == 0 {
-		return false
+		return nil
 	}
-	ref := trials[0].LatestAttempt()
 	const maxBytes = 64 << 10
-	excerpt, outputErr := c.readExcerpt(ref, maxBytes)
-	summaries, err := c.metrics.Summaries(ref)
-	if outputErr != nil || err != nil {
-		return false
+	excerpt, err := c.readExcerpt(trials[0].LatestAttempt(), maxBytes)
+	if err != nil {
+		return nil
 	}
 	lastEpoch := int64(-1)
 	for _, text := range excerpt.text {
@@ -53,10 +56,24 @@ func (c *Curves) countsEpochs(key trialMetric) bool {
 			lastEpoch = max(lastEpoch, epoch)
 		}
 	}
-	offset := summaries[key.metric].LastStep - lastEpoch // epochs may count from 0, and the last one may have no value yet
-	counts := lastEpoch >= 0 && offset >= -1 && offset <= 1
-	if trials[0].State.Terminal() {
-		c.epochCurves.Put(key, counts)
+	endsAtLastEpoch := func(s sweeps.Summary) bool {
+		offset := s.LastStep - lastEpoch // epochs may count from 0, and the last one may have no value yet
+		return lastEpoch >= 0 && offset >= -1 && offset <= 1
 	}
-	return counts
+	recorded, err := c.metrics.Summaries(trials[0].LatestAttempt())
+	if err == nil && endsAtLastEpoch(recorded[key.metric]) {
+		var all map[string]sweeps.Summary
+		all, _, err = c.AllMetricsOf(trials[0])
+		names = sweeps.EpochMetrics{key.metric}
+		for name, summary := range all {
+			if name != key.metric && summary.Count > 1 && !sweeps.IsUsage(name) && endsAtLastEpoch(summary) {
+				names = append(names, name)
+			}
+		}
+		slices.Sort(names)
+	}
+	if err == nil && trials[0].State.Terminal() {
+		c.epochCurves.Put(key, names)
+	}
+	return names
 }
