@@ -7,8 +7,8 @@ import { getJsonWithRetries, userMayChangeSweepOf } from '../api/requests'
 import { type Conclusion, type Winner } from '../api/results'
 import { type Sweep } from '../api/sweeps'
 import { useThrottledRequest } from '../api/throttle'
-import { columnTitle } from '../trials/column'
 import { type FilteredTrials, useModel, useModelAfterFigures, useSweeps } from '../trials/hooks'
+import { labelOf } from '../trials/labels'
 import { Trials } from '../trials/trials'
 import { ErrorMessage } from '../ui/components'
 import { Link } from '../ui/link'
@@ -73,11 +73,11 @@ function SweepWinners({ trials, sweeps, alive }: { trials: Trials; sweeps: Sweep
         </p>
       ))}
       <div class="scroll">
-        <table class="list">
+        <table class="list winners">
           <thead>
             <tr>
               <th>name</th>
-              {trials.isRankable && <th>{columnTitle(trials.result)}</th>}
+              {trials.isRankable && <th>{labelOf(trials.result.label)}</th>}
               {showOwner && <th>owner</th>}
               <th>state</th>
               <th>trials</th>
@@ -90,7 +90,7 @@ function SweepWinners({ trials, sweeps, alive }: { trials: Trials; sweeps: Sweep
                   <Link to={`/sweep/${encodeURIComponent(s.name)}`}>{s.name}</Link>
                 </td>
                 {trials.isRankable && (
-                  <td>
+                  <td class="winner" data-label={labelOf(trials.result.label)}>
                     {winnersOf(s).map((w) => (
                       <div key={w.best_trial}>
                         <b>{trials.format(trials.result, w.score.value ?? NaN)}</b>{' '}

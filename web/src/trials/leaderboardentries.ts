@@ -24,7 +24,8 @@ export function leaderboardEntries(model: SweepModel, limit: number): Leaderboar
   const entryOf = (row: number): LeaderboardEntry => {
     const standing = standings.get(configurations[row]!)
     if (standing) {
-      const { best_trial: trial, count, score, part: group = '' } = standing
+      const { best_trial: trial, count, score, part, front } = standing
+      const group = part || (!model.multiObjective ? '' : front ? 'Pareto front' : 'others')
       return { row: model.rowOfTrial(trial), count, mean: score.value ?? NaN, group, standing }
     }
     const group = leaders.length === 0 ? '' : kinds[row] === TrialKind.running ? 'running' : 'others'

@@ -113,7 +113,7 @@ export function drawEndLabels(
   pen: Pen,
   area: PlotArea,
   y: Scale,
-  names: { text: string; shortText?: string; color: string; dash: number[]; end: Float64Array }[],
+  names: { text: string; shortText?: string; isList?: boolean; color: string; dash: number[]; end: Float64Array }[],
   maxCharacters: number,
 ): void {
   const most = Math.floor(area.h / lineHeight)
@@ -129,6 +129,7 @@ export function drawEndLabels(
     below = p.at - lineHeight
   }
   const areDistinct = new Set(names.map((n) => truncateMiddle(n.text, maxCharacters))).size === names.length
+  const areReadable = areDistinct && !names.some((n) => n.isList && n.text.length > maxCharacters)
   pen.textAlign = 'left'
   pen.textBaseline = 'middle'
   pen.lineWidth = 3
@@ -141,7 +142,7 @@ export function drawEndLabels(
     pen.stroke()
     pen.fillStyle = colors.ink
     pen.fillText(
-      truncateMiddle(areDistinct ? text : shortText, maxCharacters),
+      truncateMiddle(areReadable ? text : shortText, maxCharacters),
       area.x + area.w + legendLineWidth + 4,
       at,
     )

@@ -1,7 +1,7 @@
 // A short list of the best configurations beside the curves, which is also their legend.
 
 import { useMemo } from 'preact/hooks'
-import { trialLabel, trialPagePath } from '../api/paths'
+import { isMultiSweep, trialLabel, trialPagePath } from '../api/paths'
 import { rowColorLookup } from '../draw/paint'
 import { type Column, columnTitle } from '../trials/column'
 import { useSelection } from '../trials/hooks'
@@ -14,6 +14,7 @@ import { decimalsOfMargin, formatCount, formatNumber } from '../ui/format'
 import { Link } from '../ui/link'
 
 const maxParameters = 4 // of a row; its tooltip has all of them
+const maxInlineCharacters = 20 // in a narrow card, a longer description has a line of its own
 
 // Rows with many parameters take several lines.
 const maxEntriesForScreen = (parameters: number): number => (innerWidth < 600 || parameters >= maxParameters ? 8 : 13)
@@ -23,7 +24,8 @@ export const Leaderboard = memo(function Leaderboard({ model }: { model: SweepMo
   useRerenderOnTheme()
   const { kinds, best, budget, baselineResult, multiObjective } = model
   const results = multiObjective ? model.objectives : model.isRankable ? [best] : []
-  const parameters = model.byImportance(model.configurationParameters)
+  const isInLink = (c: Column) => isMultiSweep(model.sweep) && c.name === 'sweep'
+  const parameters = model.byImportance(model.configurationParameters).filter((c) => !isInLink(c))
   const list = useMemo(
     () => leaderboardEntries(model, maxEntriesForScreen(parameters.length)),
     [model, parameters.length],
@@ -52,10 +54,10 @@ export const Leaderboard = memo(function Leaderboard({ model }: { model: SweepMo
       column.texts || column.choices ? model.formatCell(column, row) : formatNumber(column.values[row]!, 3)
     const values = parameters.filter((c) => text(c) !== '–').map((c) => `${columnTitle(c)}=${text(c)}`)
     const omitted = values.length - maxParameters
-    return [stateLabel(row), ...values.slice(0, maxParameters), omitted > 0 ? `+${omitted} more` : '']
-      .filter(Boolean)
-      .map((part) => <span key={part}>{part}</span>)
+    return [stateLabel(row), ...values.slice(0, maxParameters), omitted > 0 ? `+${omitted} more` : ''].filter(Boolean)
   }
+  const isLong = (s: LeaderboardEntry) =>
+    [s.standing?.remark, ...describeTrial(s.row)].join(' ').length > maxInlineCharacters
   const gainOverBaseline = (entry: LeaderboardEntry) =>
     model.isBaseline(entry.row) || model.comparesAtCommonStep ? NaN : entry.mean - baselineResult
   return (
@@ -69,7 +71,7 @@ export const Leaderboard = memo(function Leaderboard({ model }: { model: SweepMo
           </small>
         )}
       </header>
-      <ol onPointerLeave={() => selection.setHover(-1)}>
+      <ol class={list.some(isLong) ? 'long' : undefined} onPointerLeave={() => selection.setHover(-1)}>
         {list.map((s, i) => (
           <li
             key={s.row}
@@ -98,7 +100,9 @@ export const Leaderboard = memo(function Leaderboard({ model }: { model: SweepMo
                   <em>{s.standing.remark}</em>
                 </span>
               )}
-              {describeTrial(s.row)}
+              {describeTrial(s.row).map((part) => (
+                <span key={part}>{part}</span>
+              ))}
             </small>
             {results.map((c) => (
               <span key={c.name} class="number">

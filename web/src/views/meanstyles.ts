@@ -10,7 +10,8 @@ import { type SweepModel, byBest } from '../trials/model'
 // StyledMean is a mean, and how it is drawn.
 export interface StyledMean extends MeanCurve {
   text: string // its name, and the number of its trials
-  shortText: string // for when the names do not differ once they are cut
+  shortText: string // replaces a name that cannot be cut
+  isList: boolean // the name has several values, and says nothing if some are cut
   color: string
   dash: number[]
   behind: boolean // it has no name, and is gray
@@ -40,10 +41,15 @@ export function styleMeanCurves(
     perConfiguration && model.color === byBest
       ? (i: number) => asTrial(rows[i]![0]!)
       : withTrialColors(model, groupedBy, rows, chooseGroupStyles(model, groupedBy, rows))
+  const { leadingRows } = model // the leaderboard names a configuration by these trials
   return means.map((m, i) => ({
     ...m,
     ...style(i),
-    shortText: trialLabel(model.sweep, m.trials[0]!),
+    shortText: trialLabel(
+      model.sweep,
+      model.trialNumber(leadingRows.find((r) => rows[i]!.includes(r)) ?? rows[i]![0]!),
+    ),
+    isList: groupedBy.length > 1,
     text: `${perConfiguration && model.isBaseline(rows[i]![0]!) ? 'baseline' : groupedBy.map((p) => model.formatCell(p, rows[i]![0]!)).join(', ')}${isNarrowScreen() ? '' : ` (${m.count})`}`,
     mean: exponentialMovingAverage(m.mean, smoothingWeight),
     low: exponentialMovingAverage(m.low, smoothingWeight),

@@ -17,6 +17,7 @@ import { formatCount, formatDuration, timeUnitFor } from '../ui/format'
 
 const maxBars = 2000 // up to this many trials have a bar each
 const maxLanes = 50
+const maxHandover = 0.25 // seconds for which consecutive trials of one slot may seem to overlap
 
 interface Bar {
   row: number
@@ -42,7 +43,7 @@ function layOutBarsUnlessTooMany(
     byWorker.set(worker.values[row]!, w)
     const from = (start[row]! - first) / 1e9
     const to = from + (durations[row]! || 0)
-    const free = w.ends.findIndex((e) => e <= from + 0.001)
+    const free = w.ends.findIndex((e) => e <= from + Math.min(maxHandover, (to - from) / 4) + 0.001)
     const lane = free < 0 ? w.ends.length : free
     if (free < 0 && ++before > maxLanes) return null
     w.ends[lane] = to
