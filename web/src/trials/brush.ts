@@ -2,7 +2,7 @@
 
 import { type ValueRange } from '../draw/scale'
 import { type Column } from './column'
-import { isAtMost, nearlyEqual } from './expression'
+import { isAtMost, mayBeRounded, nearlyEqual } from './expression'
 
 // Brush is a set of categories, or a range of numbers that includes its ends.
 export interface Brush {
@@ -44,9 +44,10 @@ export function brushExpression({ expr }: Column, { literals, low, high }: Brush
     if (values.length === literals.length) return test
     return values.length === 0 ? `${expr} == nil` : `(${test} || ${expr} == nil)`
   }
-  // A filter's integers have 64 bits.
-  const compare = (operator: string, v?: number) =>
-    v === undefined ? [] : [`${expr} ${operator} ${Math.abs(v) < 1e18 ? v : v.toExponential()}`]
+  const compare = (operator: string, v?: number) => {
+    if (v === undefined) return []
+    return [mayBeRounded(v) ? `float(${expr}) ${operator} ${v.toExponential()}` : `${expr} ${operator} ${v}`]
+  }
   return (low === high ? compare('==', low) : [...compare('>=', low), ...compare('<=', high)]).join(' && ')
 }
 

@@ -24,6 +24,9 @@ type BinaryOperation = (a: number, b: number) => boolean | number
 export const nearlyEqual = (a: number, b: number): boolean =>
   a === b || (Math.abs(a - b) <= 4e-15 * Math.min(Math.abs(a), Math.abs(b)) && (a % 1 !== 0 || b % 1 !== 0))
 
+// mayBeRounded reports whether a number may stand for several integers, which the coordinator tells apart.
+export const mayBeRounded = (v: number): boolean => Math.abs(v) > Number.MAX_SAFE_INTEGER
+
 export const isAtMost = (a: number, b: number): boolean => a <= b || nearlyEqual(a, b)
 
 const operators: Record<string, BinaryOperation> = {
@@ -183,6 +186,7 @@ export function evaluateFilterIfSupported(where: string, columns: Column[], rowC
       return combineOperands(a, a, 'number', 'number', f)
     }
     const c = columns.find((column) => column.expr === (name ?? ''))
+    if (mayBeRounded(Number(number))) throw unsupportedExpression
     if (number !== undefined) return { type: 'number', values: new Float64Array(rowCount).fill(Number(number)) }
     if (text !== undefined) return { type: 'text', values: new Float64Array(rowCount), text }
     if (name === 'true' || name === 'false')
