@@ -2,9 +2,11 @@
 
 import assert from 'node:assert/strict'
 import { spawn, spawnSync } from 'node:child_process'
+import { createHash } from 'node:crypto'
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { chromium } from 'playwright-core'
 
 export const browserPath = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable']
@@ -133,3 +135,63 @@ export async function waitForFigureSvg(page, title, pattern) {
     await page.waitForTimeout(200)
   }
 }
+
+// eventually repeats a check until it passes, and returns its result. Only a failing test waits for the deadline.
+export async function eventually(check) {
+  for (const deadline = Date.now() + 60_000; ; await sleep(100)) {
+    try {
+      return await check()
+    } catch (e) {
+      if (Date.now() > deadline) throw e
+    }
+  }
+}
+
+// The seeds of the randomized tests. SWATH_TEST_SEEDS="FIRST COUNT" chooses others.
+const [firstSeed, seedCount = 1] = (process.env.SWATH_TEST_SEEDS || '1').split(' ').map(Number)
+export const seeds = Array.from({ length: seedCount }, (_, i) => firstSeed + i)
+
+// seededRandom makes the same choices for the same seed.
+export function seededRandom(seed) {
+  let draws = 0
+  const fraction = () => createHash('sha256').update(`${seed} ${draws++}`).digest().readUInt32BE() / 2 ** 32
+  return {
+    between: (low, high) => low + fraction() * (high - low),
+    pick: (list) => list[Math.floor(fraction() * list.length)],
+    shuffle: (list) =>
+      list
+        .map((item) => ({ item, key: fraction() }))
+        .sort((a, b) => a.key - b.key)
+        .map(({ item }) => item),
+  }
+}
+
+// dragInFigure drags between two points of a figure, which pointsOf finds from its width and height. Equal points are a
+// click.
+export async function dragInFigure(page, title, pointsOf) {
+  const canvas = region(page, title).getByRole('img')
+  await canvas.evaluate(async (element) => {
+    element.scrollIntoView({ block: 'center' })
+    // A figure outside of the window is drawn when it appears.
+    for (let frame = 0; frame < 2; frame++) await new Promise(requestAnimationFrame)
+  })
+  const { x, y, width, height } = await canvas.boundingBox()
+  const [x0, y0, x1, y1] = pointsOf(width, height)
+  await page.mouse.move(x + x0, y + y0)
+  await page.mouse.down()
+  await page.mouse.move(x + x1, y + y1)
+  await page.mouse.up()
+}
+
+// readTrialTable returns the trials in the visible part of the table, as SWEEP/INDEX, and the link to its CSV file with
+// the filter in it.
+export const readTrialTable = (page) =>
+  page.locator('#trials').evaluate((table) => {
+    const csv = table.querySelector('a.save').href
+    const links = [...table.querySelectorAll('tbody td:first-child a')]
+    return {
+      trials: links.map((a) => a.pathname.replace('/sweep/', '')).sort(),
+      csv,
+      where: new URL(csv).searchParams.get('where') ?? '',
+    }
+  })
