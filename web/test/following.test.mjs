@@ -119,7 +119,7 @@ async function startSweeps(t) {
     return path
   }
   const submit = (name, isHeld) => {
-    for (const folder of [name, `${name}-gates`]) mkdirSync(join(dir, folder))
+    for (const directory of [name, `${name}-gates`]) mkdirSync(join(dir, directory))
     writeFileSync(join(dir, name, 'train.sh'), script(join(dir, `${name}-gates`), isHeld))
     swath('submit', save(name))
   }
@@ -135,7 +135,7 @@ async function startSweeps(t) {
       const left = sweep.total - sweep.finished - sweep.failed - sweep.cancelled
       assert.equal(sweep.running, sweep.ended ? 0 : Math.min(slots, left) || NaN)
       for (const state of ['running', 'finished', 'failed']) assert.equal(inState(state).length, sweep[state])
-      for (const trial of inState('running')) assert.ok('score' in trial.metrics, JSON.stringify(trial))
+      for (const trial of inState('running')) assert.ok('loss' in trial.metrics, JSON.stringify(trial))
       return trials
     })
   return {
