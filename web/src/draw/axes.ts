@@ -41,7 +41,7 @@ export function drawAxes(
       pen.moveTo(f.x, at)
       pen.lineTo(f.x + f.w, at)
     }
-    pen.fillText(truncateMiddle(t.text, 16), f.x - 6, at)
+    pen.fillText(truncateMiddle(t.text, Math.min(16, Math.floor((f.x - 6) / characterWidth))), f.x - 6, at)
   }
   pen.stroke()
   pen.textBaseline = 'top'

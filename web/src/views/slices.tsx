@@ -57,9 +57,11 @@ export const SlicePlots = memo(function SlicePlots({ model }: { model: SweepMode
       pen.fillStyle = colors.quiet
       const ticks = nonOverlappingTicks(x.scale, x.scale.ticks(x.scale.texts ? Math.floor(fw / 38) : 3), fw)
       const room = Math.max(2, Math.floor(fw / ticks.length / characterWidth))
+      pen.textAlign = 'center'
       for (const t of ticks) {
-        pen.textAlign = t.at < 0.1 ? 'left' : t.at > 0.9 ? 'right' : 'center'
-        pen.fillText(truncateMiddle(t.text, room), x0 + fw * t.at, y0 + fh + 4)
+        const text = truncateMiddle(t.text, room)
+        const overhang = (text.length * characterWidth) / 2 - 6 // a label may use half of the gap between panels
+        pen.fillText(text, x0 + Math.max(overhang, Math.min(fw - overhang, fw * t.at)), y0 + fh + 4)
       }
       if (k % across === 0) {
         pen.textAlign = 'right'
