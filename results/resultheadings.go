@@ -85,8 +85,8 @@ func mayUseLastValues(metric string, files []*spec.Spec) bool {
 	})
 }
 
-// resultRuleMismatchNote says which values count in which sweep, if the sweeps differ in that. Then no heading suits all of them.
-func resultRuleMismatchNote(sources []Source, objective string) string {
+// ResultRuleMismatchNote says which values count in which sweep, if the sweeps differ in that. Then no heading suits all of them.
+func ResultRuleMismatchNote(sources []Source, objective string) string {
 	differs := func(s Source) bool { return s.File.Aggregation(objective) != sources[0].File.Aggregation(objective) }
 	if !slices.ContainsFunc(sources, differs) {
 		return ""

@@ -62,7 +62,7 @@ func selectionOf(sources []Source, now time.Time) Selection {
 			s.Fields.Observe(b, s.objectives)
 		}
 	}
-	if note := resultRuleMismatchNote(sources, s.Objective.Name); note != "" {
+	if note := ResultRuleMismatchNote(sources, s.Objective.Name); note != "" {
 		s.Hints = append(s.Hints, note)
 	}
 	return s

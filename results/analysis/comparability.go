@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"swath/results"
 	"swath/sweeps/spec"
@@ -22,8 +21,13 @@ func WhyNotComparable(names []string, files []*spec.Spec) []string {
 	if slices.ContainsFunc(files, func(file *spec.Spec) bool { return file.Objective != files[0].Objective }) {
 		reasons = append(reasons, "the sweeps have different objectives: "+strings.Join(objectives, ", "))
 	}
-	// Without trials, a dataset has only the hints about differences between the files.
-	return append(reasons, results.JointDataset(sources, time.Time{}).Hints...)
+	if results.ConstraintMismatchNote(files...) != "" {
+		reasons = append(reasons, "the sweeps have different metric constraints")
+	}
+	if note := results.ResultRuleMismatchNote(sources, results.ObjectiveOf(files...).Name); note != "" {
+		reasons = append(reasons, note)
+	}
+	return reasons
 }
 
 func describeObjective(file *spec.Spec) string {

@@ -15,7 +15,7 @@ func TestWhyNotComparable(t *testing.T) {
 		{"metric: {name: loss, goal: minimize}\n", "the sweeps have different objectives: maximize acc in a, minimize loss in b"},
 		{"", "the sweeps have different objectives: maximize acc in a, none in b"},
 		{"metric: {name: acc, goal: maximize, last: 1}\n", "the sweeps rank by different values: best.acc is the last value in b"},
-		{best + underTen, "the sweeps have different metric constraints, so none is applied"},
+		{best + underTen, "the sweeps have different metric constraints"},
 	} {
 		var files []*spec.Spec
 		for _, text := range []string{best, c.second} {

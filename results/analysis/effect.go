@@ -87,7 +87,7 @@ func (c *Conclusion) estimateEffects(winner *Configuration) {
 		comparisons += len(f.Labels) * (len(f.Labels) - 1) / 2
 	}
 	c.Adaptive = c.Adaptive || c.looksAdaptive(factors, tried)
-	meaningful := c.smallestMeaningfulEffect(list)
+	meaningful := c.smallestMeaningfulEffect(tried, list)
 	for _, f := range factors {
 		e := Effect{Parameter: f.Name, Difference: NullFloat(math.NaN()), CI: NullFloat(math.NaN()), Levels: []Level{}, constants: constants, differenceBound: math.NaN()}
 		for i, label := range f.Labels {
@@ -121,18 +121,23 @@ func (c *Conclusion) estimateEffects(winner *Configuration) {
 	})
 }
 
-// smallestMeaningfulEffect returns a third of the standard deviation of the trials' results. A smaller difference between two levels explains
-// less than 3% of their variance. It returns 0 if trials were stopped early, because the survivors of good and bad levels are alike.
-func (c *Conclusion) smallestMeaningfulEffect(list []*Configuration) float64 {
-	if c.StoppedEarly > 0 && !c.AllStoppedEarly {
+// smallestMeaningfulEffect returns half the standard deviation of the results of the better half of the compared configurations. A very bad
+// level of one parameter thus cannot hide the effect of another. It returns 0 if trials were stopped early, failed or diverged, because the
+// survivors of good and bad levels are alike.
+func (c *Conclusion) smallestMeaningfulEffect(tried, compared []*Configuration) float64 {
+	hasLostTrials := slices.ContainsFunc(tried, func(s *Configuration) bool { return s.Failed+s.Diverged > 0 })
+	if hasLostTrials || (c.StoppedEarly > 0 && !c.AllStoppedEarly) {
 		return 0
 	}
+	bestFirst := slices.SortedStableFunc(slices.Values(compared), func(a, b *Configuration) int {
+		return cmp.Compare(c.Goal.Cost(float64(a.Mean)), c.Goal.Cost(float64(b.Mean)))
+	})
 	var values []float64
-	for _, s := range list {
+	for _, s := range bestFirst[:(len(bestFirst)+1)/2] {
 		values = append(values, s.values...)
 	}
 	_, sd, _ := results.MeanWithInterval(values)
-	return sd / 3
+	return sd / 2
 }
 
 // IsFullFactorial reports whether the results come from a grid of several parameters in which all values of a parameter have equally many

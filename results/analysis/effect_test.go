@@ -2,6 +2,7 @@ package analysis
 
 import (
 	"encoding/json"
+	"math"
 	"math/rand/v2"
 	"regexp"
 	"slices"
@@ -54,6 +55,21 @@ func TestNoEffectIsNotTooFewTrials(t *testing.T) {
 		}
 		if all := found.EffectSentences(); !slices.Equal(all[len(all)-len(notes):], notes) {
 			t.Errorf("%s: the text has %q, but JSON has %q", name, all, notes)
+		}
+	}
+}
+
+func TestAnEffectIsNotDeniedBecauseOfBadTrials(t *testing.T) {
+	hidden := randomSearch(1000, func(a, b float64) float64 { return b/200 - math.Round(a-0.2)*0.7 })
+	crashing := randomSearch(5000, func(_, _ float64) float64 { return 0 })
+	for i, r := range crashing {
+		if r.Params["a"].(float64) > 0.7 && r.Params["b"].(float64) > 0.5 {
+			crashing[i].State, crashing[i].Class, crashing[i].Error = sweeps.TrialFailed, "", "ValueError"
+		}
+	}
+	for name, rows := range map[string][]results.Row{"a very bad range of a": hidden, "crashes": crashing} {
+		if found := conclusionOf(t, "method: random\n", rows); slices.Contains(found.NoEffectParams, "b") {
+			t.Errorf("%s: %q", name, found.EffectSentences())
 		}
 	}
 }

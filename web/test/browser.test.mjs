@@ -461,7 +461,7 @@ test('the rows of the table stay in their places while the pointer is there', as
   const jump = join(dir, 'jump')
   writeFileSync(
     `${jump}.sh`,
-    `case $1 in a=0) echo epoch=1 acc=0.5;; *) echo epoch=1 acc=0.1; while [ ! -e "${jump}" ]; do sleep 0.1; done; echo epoch=2 acc=0.9; while [ ! -e "${jump}.end" ]; do sleep 0.1; done;; esac`,
+    `case $1 in a=0) echo epoch=1 acc=0.5;; *) echo epoch=1 acc=0.1; while [ ! -e "${jump}" ]; do sleep 0.1; done; echo epoch=2 acc=0.9\${2#seed=}; while [ ! -e "${jump}.end" ]; do sleep 0.1; done;; esac`,
   )
   writeFileSync(
     `${jump}.yaml`,

@@ -279,9 +279,14 @@ for (const seed of seeds) {
       }
     })
     for (const [name, act] of stepsOf(sweep, seededRandom(seed))) await step(name, act)
+    const rename = async () => {
+      sweep.swath('edit', 'followed', '--name', 'renamed', '--yes')
+      for (const { followed } of tabs) await followed.waitForURL(/\/sweep\/renamed/)
+    }
+    await step('rename the sweep', rename, false)
     const remove = async () => {
-      sweep.swath('rm', 'followed', '--yes')
-      for (const { followed } of tabs) await followed.getByRole('alert').filter({ hasText: 'followed' }).waitFor()
+      sweep.swath('rm', 'renamed', '--yes')
+      for (const { followed } of tabs) await followed.getByRole('alert').filter({ hasText: 'no sweep' }).waitFor()
     }
     await step('remove the sweep', remove, false)
   })

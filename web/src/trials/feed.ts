@@ -44,6 +44,7 @@ export class SweepFeed {
   constructor(
     private names: string,
     private onSnapshot: (snapshot: SweepSnapshot) => void,
+    private onRenamed: (names: string) => void,
   ) {}
 
   readonly reload = (): void => this.loading.hurry()
@@ -100,9 +101,11 @@ export class SweepFeed {
       this.loaded = { ...this.loaded, ...changes }
       this.publishing.hurry()
     }
-    const names = [...new Set(this.names.split(','))]
+    const known = this.loaded.sweeps
+    const names = known.length > 0 ? known.map((s) => s.id) : [...new Set(this.names.split(','))]
     const loadBoth = async () => {
       const sweeps = await Promise.all(names.map((name) => getJsonWhenOnline<SweepDetails>(sweepApiPath(name))))
+      if (known.some((s, i) => s.name !== sweeps[i]!.name)) return this.onRenamed(sweeps.map((s) => s.name).join())
       setLabels(Object.assign({}, ...sweeps.map((s) => s.labels)), sweeps)
       if (!old) change({ sweeps })
       // A million trials take seconds, and the new stream will say whether they have changed.

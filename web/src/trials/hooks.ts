@@ -2,12 +2,13 @@
 
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { type Connection, useEventStream } from '../api/events'
+import { isOffline } from '../api/offline'
 import { encodeTrialNumber, isMultiSweep, queryString, sweepApiPath } from '../api/paths'
 import { RefusedError, getBinaryColumnsWhenOnline } from '../api/requests'
 import { type Standings } from '../api/results'
 import { useThrottledRequest } from '../api/throttle'
 import { type ValueRange } from '../draw/scale'
-import { urlParams, useUrlParam } from '../ui/url'
+import { navigate, urlParams, useUrlParam } from '../ui/url'
 import { brushOf, serializeBrushes } from './brush'
 import { type Column } from './column'
 import { type TrialData, loadCommonStepColumn } from './data'
@@ -18,9 +19,11 @@ import { SweepModel } from './model'
 import { TrialSelection } from './selection'
 import { Trials } from './trials'
 
+const followRename = (names: string): void => navigate(`/sweep/${encodeURIComponent(names)}${location.search}`)
+
 export function useSweeps(names: string): SweepSnapshot & { connection: Connection; reload(): void } {
   const [snapshot, setSnapshot] = useState<SweepSnapshot>({ sweeps: [] })
-  const feed = useMemo(() => new SweepFeed(names, setSnapshot), [names])
+  const feed = useMemo(() => new SweepFeed(names, setSnapshot, followRename), [names])
   useLayoutEffect(() => {
     feed.reload()
     return () => feed.stop()
@@ -75,7 +78,7 @@ export function useFilteredTrials(loaded: TrialData): FilteredTrials | undefined
     )
   useThrottledRequest(askServer, [where, loaded], 100, 'user')
 
-  const isWaiting = (needsServer && answer?.where !== where) || (stopped === 'same' && !atCommonStep)
+  const isWaiting = (needsServer && answer?.where !== where) || (stopped === 'same' && !atCommonStep && !isOffline())
   const current = useMemo(() => {
     if (isWaiting) return undefined
     const found = needsServer ? answer?.found : null

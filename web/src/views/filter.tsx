@@ -2,6 +2,7 @@
 
 import { useEffect, useId, useRef, useState } from 'preact/hooks'
 import { useSettledText } from '../api/hooks'
+import { isOffline } from '../api/offline'
 import { isMultiSweep } from '../api/paths'
 import { useThrottledRequest } from '../api/throttle'
 import { brushExpression } from '../trials/brush'
@@ -101,6 +102,8 @@ export const FilterBar = memo(function FilterBar({ model }: { model: SweepModel 
   }
 
   const { brushes, hasIgnoredBrushes, hidden, expression: fullExpression } = model.view.shown
+  const lacksCommonStep = model.view.shown.filter.stopped === 'same' && !model.comparesAtCommonStep
+  const needsSwath = isOffline() && (settled !== where || lacksCommonStep) && settled === expression
   const numeric = model.parameters.find((c) => !c.texts && Number.isFinite(c.values[0]))
   const example = numeric ? `${numeric.expr} > ${formatNumber(numeric.values[0]!)}` : 'state == "finished"'
   return (
@@ -180,6 +183,7 @@ export const FilterBar = memo(function FilterBar({ model }: { model: SweepModel 
         </button>
       )}
       {error && <ErrorMessage error={error} />}
+      {needsSwath && <ErrorMessage error="swath has exited, and the page cannot apply this alone. Run `swath ui`." />}
       {hasIgnoredBrushes && (
         <p class="error" role="alert">
           A dragged filter in this address does not fit these trials, so it is not applied. Drag again, or{' '}

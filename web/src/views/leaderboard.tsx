@@ -42,7 +42,8 @@ export const Leaderboard = memo(function Leaderboard({ model }: { model: SweepMo
     return places === null || multiObjective ? model.format(column, mean) : (mean * factor).toFixed(places)
   }
   // With one seed each, all configurations are contenders, and shading them would say nothing.
-  const isContender = (entry: LeaderboardEntry) => !multiObjective && means && entry.standing?.rival
+  const isContender = ({ standing, group }: LeaderboardEntry) =>
+    !multiObjective && standing?.rival && list.some((s) => s.group === group && s.count > 1)
   const color = rowColorLookup(model)
   const stateLabel = (row: number) => {
     if (kinds[row] === TrialKind.stopped) return 'stopped'

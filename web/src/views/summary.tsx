@@ -3,6 +3,7 @@
 
 import { type ComponentChildren, Fragment } from 'preact'
 import { useState } from 'preact/hooks'
+import { isOffline } from '../api/offline'
 import { trialPagePath } from '../api/paths'
 import {
   type Conclusion,
@@ -68,9 +69,15 @@ export const Summary = memo(function Summary({ isLoading, ...p }: SummaryProps &
   // The winner for another filter must not pass for that of this one.
   if (!isLoading) return <SummaryCard {...p} />
   return (
-    <section aria-busy="true">
+    <section aria-busy={!isOffline()}>
       <h2>Best configuration</h2>
-      <p>Loading…</p>
+      <p>
+        {isOffline() ? (
+          <TextWithCode text="swath has exited. To rank the matching trials, run `swath ui`." />
+        ) : (
+          'Loading…'
+        )}
+      </p>
     </section>
   )
 })
