@@ -210,27 +210,30 @@ const clock = 'for i in $(seq 1 40); do echo "i=$i now=$(date +%s%3N)"; date +%s
 async function measureDisplayDelays(what, address, metric, trial, times) {
   const context = await browser.newContext({ viewport: { width: 1600, height: 1000 } })
   const page = await context.newPage()
-  await page.addInitScript((trial) => {
-    globalThis.loaded = []
-    const originalFetch = fetch
-    globalThis.fetch = async (...args) => {
-      const r = await originalFetch(...args)
-      if (String(args[0]).includes('/curves?')) {
-        const b = await r.clone().arrayBuffer()
-        const header = JSON.parse(new TextDecoder().decode(new Uint8Array(b, 4, new DataView(b).getUint32(0, true))))
-        globalThis.loaded.push([performance.now(), newest(b, header, trial)])
+  await page.addInitScript(
+    ([metric, trial]) => {
+      globalThis.loaded = []
+      const originalFetch = fetch
+      globalThis.fetch = async (...args) => {
+        const r = await originalFetch(...args)
+        if (String(args[0]).includes(`/curves?metric=${metric}&`)) {
+          const b = await r.clone().arrayBuffer()
+          const header = JSON.parse(new TextDecoder().decode(new Uint8Array(b, 4, new DataView(b).getUint32(0, true))))
+          globalThis.loaded.push([performance.now(), newest(b, header, trial)])
+        }
+        return r
       }
-      return r
-    }
-    // newest is the last value of a trial's curve: the clock's trials count.
-    const newest = (b, header, trial) => {
-      const sizes = header.curves.map((c) => c.points)
-      const i = header.curves.findIndex((c) => c.index === trial)
-      const sum = (n) => sizes.slice(0, n).reduce((a, b) => a + b, 0)
-      const from = 4 + new DataView(b).getUint32(0, true)
-      return i < 0 ? 0 : new DataView(b).getFloat64(from + 8 * (sum(sizes.length) + sum(i + 1) - 1), true)
-    }
-  }, trial)
+      // newest is the last value of a trial's curve: the clock's trials count.
+      const newest = (b, header, trial) => {
+        const sizes = header.curves.map((c) => c.points)
+        const i = header.curves.findIndex((c) => c.index === trial)
+        const sum = (n) => sizes.slice(0, n).reduce((a, b) => a + b, 0)
+        const from = 4 + new DataView(b).getUint32(0, true)
+        return i < 0 ? 0 : new DataView(b).getFloat64(from + 8 * (sum(sizes.length) + sum(i + 1) - 1), true)
+      }
+    },
+    [metric, trial],
+  )
   await page.goto(address)
   await sleep(25_000)
   const { loaded, paints, origin } = await page.evaluate(

@@ -55,7 +55,10 @@ export function useCurves(
           )
         : []
       for (const trial of trials) next.curves.delete(trial) // a new attempt may have no values yet
-      for (const curve of found) next.curves.set(curve.index, curve)
+      // Which curve covers which must not depend on when they were loaded.
+      next.curves = new Map(
+        [...next.curves.values(), ...found].sort((a, b) => a.index - b.index).map((c) => [c.index, c]),
+      )
       for (const row of missing)
         if (hasEnded(model.textOf(model.column('state'), row))) next.complete.set(model.trialNumber(row), stampOf(row))
     } catch (e) {

@@ -90,10 +90,10 @@ export const Curves = memo(function Curves({ model }: { model: SweepModel }) {
   const { means, error } = loaded ?? {}
   const visibleCurves = () => {
     const all = [...(loaded?.curves.values() ?? [])].filter((c) => model.mask[model.rowOfTrial(c.index)])
-    all.sort((a, b) => a.index - b.index) // which curve covers which must not depend on when they were loaded
     if (all.length <= maxCurves) return all
-    const best = new Set(model.sortedRows().subarray(0, maxCurves))
-    return all.filter((c) => best.has(model.rowOfTrial(c.index)))
+    const isAmongBest = new Uint8Array(model.rows)
+    for (const row of model.sortedRows().subarray(0, maxCurves)) isAmongBest[row] = 1
+    return all.filter((c) => isAmongBest[model.rowOfTrial(c.index)])
   }
   const curves = visibleCurves()
   const steps = stepName(metric)

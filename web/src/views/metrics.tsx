@@ -196,7 +196,7 @@ function MetricChart({
       pen.fillStyle = colors.quiet
       pen.textAlign = 'center'
       return pen.fillText(
-        model?.shownCount === 0 ? 'No trial matches.' : loaded ? 'No values yet.' : 'Loading…',
+        model?.shownCount === 0 ? 'No trial matches.' : loaded?.length === 0 ? 'No values yet.' : 'Loading…',
         width / 2,
         height / 2,
       )

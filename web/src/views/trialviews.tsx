@@ -65,7 +65,7 @@ export function TrialViews({ model, textModel, scatter = true, isBuiltIn, ...p }
       {p.failures}
       <div class="views alone first">
         {!isMultiSweep(model.sweep) && <SweepGallery model={textModel} showIf={isBuiltIn ? areGenerated : areAny} />}
-        <SweepMetrics model={textModel} />
+        <SweepMetrics model={model} />
         <TrialTable model={textModel} onTagged={p.onTagged} canRerun={p.canRerun ?? false} />
       </div>
       {p.children}
