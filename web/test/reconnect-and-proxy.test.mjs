@@ -104,6 +104,11 @@ test('a page keeps the final state of a run, and continues with ui and with the 
     assert.match(await tab.locator('.status').innerText(), /finished\s+3 of 3/)
     assert.equal(await tab.getByRole('alert').count(), 0)
   }
+  const filter = hidden.getByRole('combobox', { name: 'Filter' })
+  await filter.fill('x < 3')
+  await hidden.getByText('To rank the matching trials').waitFor()
+  await filter.fill('x not in [1]')
+  await hidden.getByRole('alert').filter({ hasText: 'cannot apply this alone' }).waitFor()
   await hidden.close()
   await page.locator('.headline a').click()
   assert.equal(page.url(), address.href)

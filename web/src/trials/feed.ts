@@ -123,6 +123,7 @@ export class SweepFeed {
       const status = e instanceof RefusedError ? e.status : 503
       if (status === 404) change({ sweeps: [], data: undefined, error })
       else if (!old || status !== 503) change({ error }) // otherwise the page reports the lost connection
+      if (status === 404 && known.length > 0) this.reload() // another sweep may have the name now
     }
   }
 

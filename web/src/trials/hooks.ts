@@ -8,7 +8,7 @@ import { RefusedError, getBinaryColumnsWhenOnline } from '../api/requests'
 import { type Standings } from '../api/results'
 import { useThrottledRequest } from '../api/throttle'
 import { type ValueRange } from '../draw/scale'
-import { navigate, urlParams, useUrlParam } from '../ui/url'
+import { replacePath, urlParams, useUrlParam } from '../ui/url'
 import { brushOf, serializeBrushes } from './brush'
 import { type Column } from './column'
 import { type TrialData, loadCommonStepColumn } from './data'
@@ -19,7 +19,7 @@ import { SweepModel } from './model'
 import { TrialSelection } from './selection'
 import { Trials } from './trials'
 
-const followRename = (names: string): void => navigate(`/sweep/${encodeURIComponent(names)}${location.search}`)
+const followRename = (names: string): void => replacePath(`/sweep/${encodeURIComponent(names)}`)
 
 export function useSweeps(names: string): SweepSnapshot & { connection: Connection; reload(): void } {
   const [snapshot, setSnapshot] = useState<SweepSnapshot>({ sweeps: [] })

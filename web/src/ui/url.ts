@@ -61,6 +61,13 @@ export function navigate(path: string): void {
   scrollTo(0, 0)
 }
 
+// replacePath moves the page to another path, and keeps its settings. The old path leaves the browser's history.
+export function replacePath(path: string): void {
+  flushQueryToUrl()
+  history.replaceState(null, '', withUrlPrefix(path) + location.search)
+  dispatchEvent(new Event('popstate'))
+}
+
 // usePath returns the path of the address, and renders the component again when the path changes.
 export function usePath(): string {
   const [path, set] = useState(currentPath())

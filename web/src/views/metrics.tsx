@@ -1,6 +1,7 @@
 // A small figure for each metric: of one trial, of a few trials that are compared, or of the best trials of a sweep.
 
 import { useRef, useState } from 'preact/hooks'
+import { isOffline } from '../api/offline'
 import { trialLabel } from '../api/paths'
 import { useThrottledRequest } from '../api/throttle'
 import { type PlotArea, drawAxes, drawClippedCurvesNote } from '../draw/axes'
@@ -196,7 +197,13 @@ function MetricChart({
       pen.fillStyle = colors.quiet
       pen.textAlign = 'center'
       return pen.fillText(
-        model?.shownCount === 0 ? 'No trial matches.' : loaded?.length === 0 ? 'No values yet.' : 'Loading…',
+        model?.shownCount === 0
+          ? 'No trial matches.'
+          : loaded?.length === 0
+            ? 'No values yet.'
+            : isOffline()
+              ? 'Not loaded before swath exited.'
+              : 'Loading…',
         width / 2,
         height / 2,
       )

@@ -72,7 +72,7 @@ export const Summary = memo(function Summary({ isLoading, ...p }: SummaryProps &
     <section aria-busy={!isOffline()}>
       <h2>Best configuration</h2>
       <p>
-        {isOffline() ? (
+        {isOffline() && p.model.view.shown.expression ? (
           <TextWithCode text="swath has exited. To rank the matching trials, run `swath ui`." />
         ) : (
           'Loading…'
