@@ -62,8 +62,11 @@ func (c *Curves) curvesInEpochs(key trialMetric) (names sweeps.EpochMetrics) {
 	}
 	recorded, err := c.metrics.Summaries(trials[0].LatestAttempt())
 	if err == nil && endsAtLastEpoch(recorded[key.metric]) {
-		var all map[string]sweeps.Summary
-		all, _, err = c.AllMetricsOf(trials[0])
+		all := recorded
+		// The status must not parse a long output, so its unlisted metrics keep the name "step".
+		if sizes := c.streamSizes(trials[0].LatestAttempt()); sizes[0]+sizes[1] <= winnerExcerptBytes {
+			all, _, err = c.AllMetricsOf(trials[0])
+		}
 		names = sweeps.EpochMetrics{key.metric}
 		for name, summary := range all {
 			if name != key.metric && summary.Count > 1 && !sweeps.IsUsage(name) && endsAtLastEpoch(summary) {

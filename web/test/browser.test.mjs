@@ -149,9 +149,9 @@ test('the page follows the sweep while it runs', async () => {
 
 test('metrics beside the objective have small figures, on the pages of the sweep and of a trial', async () => {
   await page.getByRole('region', { name: 'Metrics' }).scrollIntoViewIfNeeded()
-  await page.getByRole('img', { name: /^shade over the steps of \d+ trials$/ }).waitFor()
+  await page.getByRole('img', { name: /^shade over the epochs of \d+ trials$/ }).waitFor()
   await rows().first().getByRole('link').click()
-  await page.getByRole('img', { name: 'shade over the steps' }).waitFor()
+  await page.getByRole('img', { name: 'shade over the epochs' }).waitFor()
   await page.goBack()
   await rows().first().waitFor()
 })

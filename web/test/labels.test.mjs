@@ -24,8 +24,8 @@ const sweeps = {
     'width: {values: [1, 5]}, data: {values: [imagenet-resized, fashion-mnist-small]}, seed: {values: [0, 1]}',
   ),
   flat: sweepFile(
-    'echo acc=0.$x$((SWATH_INDEX * SWATH_INDEX % 11 % 7))',
-    'x: {values: [1, 9]}, idle: {values: [1, 2]}, seed: {min: 1, max: 15}',
+    'echo acc=0.$((x * 10))$((SWATH_INDEX * SWATH_INDEX % 11 % 7))',
+    'x: {values: [1, 2, 8, 9]}, idle: {values: [1, 2]}, seed: {min: 1, max: 5}',
   ),
   front: sweepFile(
     peaked,

@@ -99,7 +99,7 @@ test('a page keeps the final state of a run, and continues with ui and with the 
     assert.match(await tab.getByRole('table', { name: 'Other metrics' }).innerText(), /test_acc\s+0\.35/)
     await tab
       .getByRole('region', { name: 'Metrics' })
-      .getByRole('img', { name: /^loss over the steps of 3 trials/ })
+      .getByRole('img', { name: /^loss over the epochs of 3 trials/ })
       .waitFor()
     assert.match(await tab.locator('.status').innerText(), /finished\s+3 of 3/)
     assert.equal(await tab.getByRole('alert').count(), 0)
