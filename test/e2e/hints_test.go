@@ -302,6 +302,7 @@ var notProvoked = map[string]string{
 	"lists that under `settings`":         "TestARefusalLeadsToTheConfigFile follows it",
 	"start it with `swath up --on":        "needs SSH; test/journeys follows it",
 	"to train on this machine instead":    "needs Slurm; test/journeys follows it",
+	"to retry now, run":                   "needs a sweep that waits for an outage; web/test follows it as the button Retry now",
 	"lists the other schedulers":          "only prints help",
 	"ask an admin for the link":           "another user runs it; TestMemberDashboardAddresses follows it",
 	"finish it here with":                 "needs SSH; test/journeys follows it",
