@@ -177,7 +177,7 @@ func TestPlotOfATrial(t *testing.T) {
 	const script = `for e in 1 2 3; do echo "Epoch $e"; echo "train_acc=0.$1$e val_acc=0.$1$e lr=0.$e"; done`
 	_, swath := scripted(t, script, "command: [sh, t.sh, '${x}']\nmetric: {name: val_acc, goal: maximize}\nparameters: {x: {values: [1, 3, 2]}}\n")
 	out := filepath.Join(t.TempDir(), "f.svg")
-	swath("plot", "s/best", "-o", out).Want(t, 0).WantStderr(t, "Trial 1: The curves show val_acc and train_acc by step.")
+	swath("plot", "s/best", "-o", out).Want(t, 0).WantStderr(t, "Trial 1: The curves show val_acc and train_acc by epoch.")
 	swath("plot", "s/2", "--metric", "val_acc", "-o", out).Want(t, 0).WantStderr(t, "Trial 2: The curves show val_acc by epoch.")
 	swath("plot", "s/0").Want(t, 0).WantStdout(t, "Trial 0", "0.13", "train_acc")
 	swath("plot", "s/7").Want(t, 2)
