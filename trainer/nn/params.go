@@ -26,13 +26,16 @@ func Ones(w []float32, _ *Rand) {
 // Normal draws from the normal distribution with mean 0 and the given standard deviation.
 func Normal(std float64) Init {
 	return func(w []float32, r *Rand) {
-		for i := range w {
-			w[i] = float32(std * r.Normal())
-		}
+		r.fillInParallel(w, drawsPerNormal, func(part []float32, r *Rand) {
+			for i := range part {
+				part[i] = float32(std * r.Normal())
+			}
+		})
 	}
 }
 
-// TruncatedNormal draws like [Normal], but draws again if a number lies beyond two standard deviations.
+// TruncatedNormal draws like [Normal], but draws again if a number lies beyond two standard deviations. It runs on one core,
+// because the place of an element's number in the sequence depends on all earlier ones.
 func TruncatedNormal(std float64) Init {
 	return func(w []float32, r *Rand) {
 		for i := range w {
@@ -49,9 +52,11 @@ func TruncatedNormal(std float64) Init {
 func XavierUniform(in, out int) Init {
 	limit := math.Sqrt(6 / float64(in+out))
 	return func(w []float32, r *Rand) {
-		for i := range w {
-			w[i] = float32(limit * (2*r.Uniform() - 1))
-		}
+		r.fillInParallel(w, 1, func(part []float32, r *Rand) {
+			for i := range part {
+				part[i] = float32(limit * (2*r.Uniform() - 1))
+			}
+		})
 	}
 }
 

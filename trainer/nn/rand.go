@@ -3,6 +3,8 @@ package nn
 import (
 	"hash/fnv"
 	"math"
+
+	"swath/trainer/nn/kernel"
 )
 
 // goldenGamma is the odd integer nearest to 2^64 divided by the golden ratio: the
@@ -52,6 +54,9 @@ func (r *Rand) Uint64() uint64 {
 // Uniform returns a number in [0, 1).
 func (r *Rand) Uniform() float64 { return float64(r.Uint64()>>11) / (1 << 53) }
 
+// drawsPerNormal is how many words [Rand.Normal] takes from the generator.
+const drawsPerNormal = 2
+
 // Normal returns a normally distributed number (Box and Muller's method).
 func (r *Rand) Normal() float64 {
 	u := 1 - r.Uniform() // in (0, 1], for the logarithm
@@ -60,3 +65,13 @@ func (r *Rand) Normal() float64 {
 
 // Intn returns an integer in [0, n).
 func (r *Rand) Intn(n int) int { return int(r.Uniform() * float64(n)) }
+
+// fillGrain is how many elements a core fills at a time: 2 MB, so that two cores rarely wait for the same huge page.
+const fillGrain = 1 << 19
+
+// fillInParallel has the effect of fill(w, r) on both w and r, but uses all cores. fill must take exactly draws words for each element.
+func (r *Rand) fillInParallel(w []float32, draws int, fill Init) {
+	after := func(elements int) *Rand { return &Rand{state: r.state + uint64(elements*draws)*goldenGamma} }
+	kernel.Parallel(len(w), fillGrain, func(lo, hi int) { fill(w[lo:hi], after(lo)) })
+	*r = *after(len(w))
+}
