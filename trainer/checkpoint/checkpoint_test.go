@@ -266,3 +266,19 @@ func TestTensorByName(t *testing.T) {
 		t.Errorf("an unknown name gives %v", err)
 	}
 }
+
+// The tensor is larger than any buffer, so it is written straight from its memory.
+func TestDirSavesALargeTensor(t *testing.T) {
+	data := make([]float32, 1<<20+3)
+	for i := range data {
+		data[i] = float32(i)
+	}
+	dir := Dir{Path: t.TempDir()}
+	if err := dir.Save(&Checkpoint{Tensors: []Tensor{{"w", []int{len(data)}, data}}}); err != nil {
+		t.Fatal(err)
+	}
+	c, err := ReadLatest(dir.Path)
+	if err != nil || !slices.Equal(c.Tensors[0].Data, data) {
+		t.Errorf("the tensor was not restored: %v", err)
+	}
+}

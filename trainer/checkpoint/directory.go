@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"swath/internal/fileio"
 )
@@ -128,18 +129,34 @@ func (f *Dir) write(c *Checkpoint) (err error) {
 			err = errors.Join(err, os.Remove(temp))
 		}
 	}()
-	w := bufio.NewWriterSize(file, 1<<18)
-	err = Write(w, c)
-	if err == nil {
-		err = w.Flush()
-	}
-	if err == nil {
-		err = file.Sync()
-	}
+	err = writeAndSync(file, c)
 	if err = errors.Join(err, file.Close()); err != nil {
 		return err
 	}
 	return fileio.RenameDurably(temp, name)
+}
+
+// syncInterval is the pause between the syncs of a file that is being written.
+const syncInterval = 100 * time.Millisecond
+
+// writeAndSync writes a checkpoint to disk. It also syncs during the write, because the system would otherwise leave the disk idle
+// until gigabytes are waiting.
+func writeAndSync(file *os.File, c *Checkpoint) error {
+	written := make(chan error)
+	go func() {
+		w := bufio.NewWriterSize(file, 1<<18)
+		written <- cmp.Or(Write(w, c), w.Flush())
+	}()
+	for {
+		select {
+		case err := <-written:
+			return cmp.Or(err, file.Sync())
+		case <-time.After(syncInterval):
+			if err := file.Sync(); err != nil { // a later sync would not repeat the error
+				return cmp.Or(<-written, err)
+			}
+		}
+	}
 }
 
 type file struct {

@@ -11,6 +11,10 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"sync"
+	"unsafe"
+
+	"golang.org/x/sys/cpu"
 )
 
 const (
@@ -71,30 +75,41 @@ func Write(w io.Writer, c *Checkpoint) error {
 		return fmt.Errorf("the header takes %d bytes, more than the format has room for", len(text))
 	}
 
-	sum := sha256.New()
-	out := io.MultiWriter(w, sum)
 	start := binary.LittleEndian.AppendUint32([]byte(magic), version)
 	start = binary.LittleEndian.AppendUint32(start, uint32(len(text)))
-	for _, part := range [][]byte{start, text, reports} {
-		if _, err := out.Write(part); err != nil {
+	parts := [][]byte{start, text, reports}
+	for _, t := range c.Tensors {
+		parts = append(parts, littleEndianBytes(t.Data))
+	}
+	return writeWithChecksum(w, parts)
+}
+
+// littleEndianBytes returns numbers as the file has them. On a little-endian machine, that is their own memory.
+func littleEndianBytes(data []float32) []byte {
+	if cpu.IsBigEndian {
+		b, _ := binary.Append(nil, binary.LittleEndian, data) // it fails only for other types
+		return b
+	}
+	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(data))), 4*len(data))
+}
+
+// writeWithChecksum writes parts, and then their SHA-256, which another core computes meanwhile.
+func writeWithChecksum(w io.Writer, parts [][]byte) error {
+	sum := sha256.New()
+	var hashing sync.WaitGroup
+	defer hashing.Wait() // the caller may change the parts afterward
+	hashing.Go(func() {
+		for _, part := range parts {
+			sum.Write(part)
+		}
+	})
+	for _, part := range parts {
+		if _, err := w.Write(part); err != nil {
 			return err
 		}
 	}
-	buffer := make([]byte, 0, 1<<16)
-	for _, t := range c.Tensors {
-		for data := t.Data; len(data) > 0; {
-			n := min(len(data), cap(buffer)/4)
-			buffer = buffer[:0]
-			for _, v := range data[:n] {
-				buffer = binary.LittleEndian.AppendUint32(buffer, math.Float32bits(v))
-			}
-			if _, err := out.Write(buffer); err != nil {
-				return err
-			}
-			data = data[n:]
-		}
-	}
-	_, err = w.Write(sum.Sum(nil))
+	hashing.Wait()
+	_, err := w.Write(sum.Sum(nil))
 	return err
 }
 
