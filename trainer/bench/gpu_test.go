@@ -17,6 +17,9 @@ func (kernelSet) String() string                              { return "none" }
 func (kernelSet) Run(_ any, record func() error) error        { return record() }
 func (kernelSet) Upload(...any) error                         { return nil }
 func (kernelSet) Download(...any) error                       { return nil }
+func (kernelSet) Fetch(slices ...[]float32) func() ([][]float32, error) {
+	return func() ([][]float32, error) { return slices, nil }
+}
 
 // Some operations choose their kernels by size, so a miniature could be too small to check all of them.
 func TestMiniaturesLaunchTheKernelsOfLargeModels(t *testing.T) {

@@ -11,25 +11,17 @@ import (
 	"swath/trainer/device/wire"
 )
 
-// sharedSize is the size of the memory that trainer and helper share. Larger slices are copied in parts.
-const sharedSize = 8 << 20
-
 // helper is the running helper program.
 type helper struct {
-	process      *exec.Cmd
-	env          []string // in addition to this process's
-	in           io.Closer
-	writer       *bufio.Writer // to in
-	commands     *gob.Encoder  // to writer
-	answers      *gob.Decoder
-	sharedMemory []byte
-	used         int           // bytes of sharedMemory that are taken until the next waitForCommands
-	reads        []pendingRead // which waitForCommands completes
-	release      func()        // unmaps the shared memory
+	process  *exec.Cmd
+	env      []string // in addition to this process's
+	in       io.Closer
+	writer   *bufio.Writer // to in
+	commands *gob.Encoder  // to writer
+	answers  *gob.Decoder
+	staging
+	release func() // unmaps the shared memory
 }
-
-// pendingRead is a part of the shared memory that waitForCommands copies to its slice, because the device fills it only by then.
-type pendingRead struct{ to, from []byte }
 
 // send buffers a command that has no answer. The next call or flush sends it.
 func (h *helper) send(c *wire.Command) error {
@@ -56,6 +48,9 @@ func (h *helper) call(c *wire.Command) (wire.Answer, error) {
 	if err := h.answers.Decode(&a); err != nil {
 		return a, h.exitError(err)
 	}
+	if a.OutOfMemory {
+		return a, outOfMemoryError(a.Error)
+	}
 	if a.Error != "" {
 		return a, errors.New(a.Error)
 	}
@@ -71,44 +66,11 @@ func (h *helper) exitError(err error) error {
 	return fmt.Errorf("the GPU's helper program ended, probably because the driver crashed: %w", err)
 }
 
-// waitForCommands waits until the helper has done all commands, and completes the reads.
-func (h *helper) waitForCommands() error {
-	_, err := h.call(&wire.Command{Verb: wire.Finish})
-	for _, r := range h.reads {
-		copy(r.to, r.from)
-	}
-	h.used, h.reads = 0, h.reads[:0]
-	return err
-}
+// outOfMemoryError is [ErrOutOfMemory] in the driver's words.
+type outOfMemoryError string
 
-// write copies bytes into a buffer.
-func (h *helper) write(id int, bytes []byte) error {
-	return h.transferInParts(wire.Write, id, bytes, func(shared, part []byte) { copy(shared, part) })
-}
-
-// read copies a buffer into bytes. The copy is complete only after waitForCommands.
-func (h *helper) read(id int, bytes []byte) error {
-	return h.transferInParts(wire.Read, id, bytes, func(shared, part []byte) { h.reads = append(h.reads, pendingRead{part, shared}) })
-}
-
-// transferInParts copies bytes in parts: each command moves as much as the shared memory has room for.
-func (h *helper) transferInParts(opcode wire.Opcode, id int, bytes []byte, onPart func(shared, part []byte)) error {
-	for at := 0; at < len(bytes); {
-		if h.used == len(h.sharedMemory) {
-			if err := h.waitForCommands(); err != nil {
-				return err
-			}
-		}
-		n := min(len(bytes)-at, len(h.sharedMemory)-h.used)
-		onPart(h.sharedMemory[h.used:h.used+n], bytes[at:at+n])
-		if err := h.send(&wire.Command{Verb: opcode, ID: id, At: at, From: h.used, Size: n}); err != nil {
-			return err
-		}
-		at += n
-		h.used = min(len(h.sharedMemory), (h.used+n+63)/64*64) // aligned, for fast copies
-	}
-	return nil
-}
+func (e outOfMemoryError) Error() string        { return string(e) }
+func (e outOfMemoryError) Is(target error) bool { return target == ErrOutOfMemory }
 
 // close ends the program, which releases the device.
 func (h *helper) close() (err error) {

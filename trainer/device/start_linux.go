@@ -32,7 +32,7 @@ func startHelper(ctx context.Context, env []string) (*helper, error) {
 	if err != nil {
 		return nil, fmt.Errorf("sharing memory: %w", err)
 	}
-	h := &helper{env: env, sharedMemory: shared, release: func() { _ = unix.Munmap(shared) }}
+	h := &helper{env: env, staging: staging{sharedMemory: shared}, release: func() { _ = unix.Munmap(shared) }}
 	if err := h.start(ctx, memory); err != nil {
 		h.release()
 		return nil, err

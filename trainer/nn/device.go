@@ -32,6 +32,9 @@ type Device interface {
 	// are skipped. After an error all later calls return it, too.
 	Upload(slices ...any) error
 	Download(slices ...any) error
+	// Fetch begins to copy slices from the device, as they are after the launches so far. wait returns the copies as soon as they
+	// have arrived, even if the device has been given more work since. Only wait and Download wait for the device.
+	Fetch(slices ...[]float32) (wait func() ([][]float32, error))
 }
 
 // Grid is the size of a launch: the number of groups (blocks, in CUDA) in up to three dimensions,

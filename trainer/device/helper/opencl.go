@@ -44,7 +44,6 @@ type cl struct {
 	EnqueueWriteBuffer      func(queue, buffer uintptr, block uint32, at, size uintptr, from unsafe.Pointer, n uint32, wait, event *uintptr) int32
 	EnqueueFillBuffer       func(queue, buffer uintptr, pattern unsafe.Pointer, patternSize, at, size uintptr, n uint32, wait, event *uintptr) int32
 	Finish                  func(queue uintptr) int32
-	ReleaseContext          func(context uintptr) int32
 }
 
 // openCL is a device, used through OpenCL 1.2.
@@ -60,11 +59,10 @@ func failed(what string, code int32) error {
 	if code == 0 {
 		return nil
 	}
-	reason := "error"
 	if code == clNoMemory {
-		reason = "the GPU is out of memory: error"
+		return outOfMemoryError{fmt.Errorf("OpenCL: %s: the GPU is out of memory: error %d", what, code)}
 	}
-	return fmt.Errorf("OpenCL: %s: %s %d", what, reason, code)
+	return fmt.Errorf("OpenCL: %s: error %d", what, code)
 }
 
 // openOpenCL opens the first GPU, or the first device if there is no GPU.
@@ -80,7 +78,7 @@ func openOpenCL() (driver, error) {
 		"clCreateProgramWithSource": &o.CreateProgramWithSource, "clBuildProgram": &o.BuildProgram, "clGetProgramBuildInfo": &o.GetProgramBuildInfo,
 		"clCreateKernel": &o.CreateKernel, "clSetKernelArg": &o.SetKernelArg, "clEnqueueNDRangeKernel": &o.EnqueueNDRangeKernel,
 		"clCreateBuffer": &o.CreateBuffer, "clEnqueueReadBuffer": &o.EnqueueReadBuffer, "clEnqueueWriteBuffer": &o.EnqueueWriteBuffer,
-		"clEnqueueFillBuffer": &o.EnqueueFillBuffer, "clFinish": &o.Finish, "clReleaseContext": &o.ReleaseContext,
+		"clEnqueueFillBuffer": &o.EnqueueFillBuffer, "clFinish": &o.Finish,
 	} {
 		symbol, err := purego.Dlsym(library, name)
 		if err != nil {
@@ -98,7 +96,6 @@ func openOpenCL() (driver, error) {
 	}
 	o.queue = o.CreateCommandQueue(o.context, o.device, 0, &code)
 	if code != 0 {
-		o.close()
 		return nil, failed("opening "+o.about().Name, code)
 	}
 	return o, nil
@@ -219,11 +216,8 @@ func (o *openCL) record(launches []launch) (replay func() error, err error) {
 	}, nil
 }
 
-func (o *openCL) finish() error { return failed("computing", o.Finish(o.queue)) }
+// share and mark have nothing to do, because copies block here.
+func (o *openCL) share([]byte)   {}
+func (o *openCL) mark(int) error { return nil }
 
-func (o *openCL) close() {
-	if o.queue != 0 {
-		o.Finish(o.queue)
-	}
-	o.ReleaseContext(o.context)
-}
+func (o *openCL) await(int) error { return failed("computing", o.Finish(o.queue)) }
