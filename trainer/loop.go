@@ -45,6 +45,9 @@ type Loop struct {
 	// CheckpointEvery steps (unless that is 0), and when the context ends a run within an epoch. Nil: nothing is saved.
 	Checkpoint      func(at Position) error
 	CheckpointEvery int
+	// SkipCheckpoint decides whether the checkpoint after an epoch is left out. It is not called for the last epoch, nor if
+	// CheckpointEvery is set. Nil: none is left out.
+	SkipCheckpoint func(at Position) (skip bool, err error)
 }
 
 // Position is how far a training has come. The zero value is the beginning.
@@ -131,7 +134,7 @@ func (l *Loop) run(ctx context.Context, at *Position, savedSteps *int64) error {
 		if err := l.endEpoch(at); err != nil {
 			return err
 		}
-		if err := l.saveCheckpoint(*at, savedSteps); err != nil {
+		if err := l.saveEpoch(*at, savedSteps); err != nil {
 			return err
 		}
 	}
@@ -186,6 +189,20 @@ func (l *Loop) endEpoch(at *Position) error {
 	}
 	*at = Position{Epoch: at.Epoch + 1}
 	return nil
+}
+
+// saveEpoch saves the checkpoint after an epoch, unless it is skipped.
+func (l *Loop) saveEpoch(at Position, savedSteps *int64) error {
+	if isOptional := at.Epoch <= l.Epochs && l.CheckpointEvery == 0; isOptional && l.SkipCheckpoint != nil {
+		skip, err := l.SkipCheckpoint(at)
+		if err != nil {
+			return fmt.Errorf("after step %d: %w", at.Steps(l.StepsPerEpoch), err)
+		}
+		if skip {
+			return nil
+		}
+	}
+	return l.saveCheckpoint(at, savedSteps)
 }
 
 func (l *Loop) saveCheckpoint(at Position, savedSteps *int64) error {

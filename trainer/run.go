@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"time"
 
 	"swath/trainer/checkpoint"
 	"swath/trainer/data"
@@ -31,9 +32,13 @@ type Options struct {
 	AlreadyReported bool
 	// AdjustedParams are the parameters that may have other values in that checkpoint.
 	AdjustedParams []string
-	// OnCheckpoint is called for every complete checkpoint, with its file name and the optimiser's step. Nil: it is not
-	// called.
-	OnCheckpoint func(name string, step int64) error
+	// OnCheckpoint is called for every complete checkpoint, with its file name and the optimiser's step. hasScore is false
+	// if the weights have changed since the last evaluation. Nil: it is not called.
+	OnCheckpoint func(name string, step int64, hasScore bool) error
+	// BestEpoch asks for the model of the best epoch; nil: only the latest model is needed.
+	BestEpoch *protocol.BestEpochRequest
+	// Now is the clock that times checkpoints; nil: time.Now.
+	Now func() time.Time
 	// OnDeviceReport is called after a fallback to the CPU or a change of devices, unless it is nil.
 	OnDeviceReport func(protocol.DeviceReport) error
 }
@@ -41,8 +46,9 @@ type Options struct {
 // EnableCheckpoints makes the loop save checkpoints in o.CheckpointDir and start from the latest one there. If o.CheckpointDir is
 // empty, it does nothing. restore loads a checkpoint into the model and returns its position; save makes a
 // checkpoint. A checkpoint with another identity is an error. A broken checkpoint is logged, and the one before it
-// is used.
-func (l *Loop) EnableCheckpoints(o Options, identity checkpoint.Identity, restore func(*checkpoint.Checkpoint) (Position, error), save func(Position) (*checkpoint.Checkpoint, error)) error {
+// is used. The loop skips checkpoints of a model with large weights if they would take too long; see [saver].
+func (l *Loop) EnableCheckpoints(o Options, identity checkpoint.Identity, weights *nn.Params,
+	restore func(*checkpoint.Checkpoint) (Position, error), save func(Position) (*checkpoint.Checkpoint, error)) error {
 	if o.CheckpointDir == "" {
 		return nil
 	}
@@ -65,16 +71,7 @@ func (l *Loop) EnableCheckpoints(o Options, identity checkpoint.Identity, restor
 			return err
 		}
 	}
-	l.Checkpoint = func(at Position) error {
-		saved, err := save(at)
-		if err != nil {
-			return err
-		}
-		if err := dir.Save(saved); err != nil || o.OnCheckpoint == nil {
-			return err
-		}
-		return o.OnCheckpoint(checkpoint.FileName(saved.Step), saved.Step)
-	}
+	newSaver(o, dir, weights, save).attachTo(l)
 	return nil
 }
 
@@ -105,7 +102,7 @@ func SetUpProcess(session *protocol.Session, name string, params []Param) (Value
 	kernel.SetThreads(Threads(values.Int("threads"), session.CPUs))
 	return values, Options{
 		CheckpointDir: session.CheckpointDir, ArtifactDir: session.ArtifactDir,
-		Log: slog.New(slog.NewTextHandler(os.Stderr, nil)), OnCheckpoint: session.Checkpoint, AlreadyReported: session.Reported(), AdjustedParams: adjusted,
-		OnDeviceReport: session.ReportDevice,
+		Log: slog.New(slog.NewTextHandler(os.Stderr, nil)), AlreadyReported: session.Reported(), AdjustedParams: adjusted,
+		OnCheckpoint: session.BuiltinCheckpoint, BestEpoch: session.BestEpoch, OnDeviceReport: session.ReportDevice,
 	}, nil
 }

@@ -20,6 +20,7 @@ import (
 	"swath/trainer/protocol"
 	"swath/worker/code"
 	"swath/worker/setup"
+	"swath/worker/upload"
 )
 
 // environment returns the variables that a trial has in addition to the worker's. Later entries win, in the order of
@@ -41,9 +42,9 @@ func (at *attempt) environment(task *sweeps.Task, fromParams []string) []string 
 		env = append(env, protocol.EnvAdjusted+"=1")
 	}
 	if task.Trainer == "" {
-		env = slices.Concat(at.wandbEnv(env), at.loggersEnv(env), env)
+		return slices.Concat(at.wandbEnv(env), at.loggersEnv(env), env)
 	}
-	return env
+	return append(env, upload.BestEpochEnv(task, at.dir)...)
 }
 
 // columnsEnv returns the sweep's default for COLUMNS, unless the trial inherits a value.

@@ -22,26 +22,30 @@ func (s *State) onCheckpointed(now time.Time, e CheckpointSaved) error {
 	c.SavedAt = now
 	c.Failed = false
 	c.Final = false
+	// The best epoch of a built-in trainer follows a later checkpoint. It can be among the best, but is no resume point.
+	isLate := false
 	if i := t.ResumePoint(); i >= 0 {
 		last := t.Checkpoints[i]
 		// A script may evaluate for so long that the score follows the upload.
 		becameUnclear := c.ValueAmbiguous && !last.ValueAmbiguous
 		addsScore := last.Attempt == c.Attempt && math.IsNaN(last.Value) && (!math.IsNaN(c.Value) || becameUnclear)
 		isRepeated := last.Digest == c.Digest && !addsScore // it may also be the one that the attempt began with
-		isLate := last.Attempt == c.Attempt && last.Step > c.Step
-		if isRepeated || isLate {
+		if isRepeated {
 			return nil
 		}
+		isLate = last.Attempt == c.Attempt && last.Step > c.Step
 	}
 
-	// A record that is being written may share the slice.
-	t.Checkpoints = usableCheckpoints(t.Checkpoints)
-	if len(t.Checkpoints) > 0 && t.Checkpoints[0].Digest == c.Digest {
-		t.Checkpoints = t.Checkpoints[1:]
+	if !isLate {
+		// A record that is being written may share the slice.
+		t.Checkpoints = usableCheckpoints(t.Checkpoints)
+		if len(t.Checkpoints) > 0 && t.Checkpoints[0].Digest == c.Digest {
+			t.Checkpoints = t.Checkpoints[1:]
+		}
+		t.Checkpoints = slices.Insert(t.Checkpoints, 0, c)
+		sw.trimCheckpoints(t)
+		s.dirtyTrials[t.TrialKey] = t
 	}
-	t.Checkpoints = slices.Insert(t.Checkpoints, 0, c)
-	sw.trimCheckpoints(t)
-	s.dirtyTrials[t.TrialKey] = t
 	if !e.CannotBeBest && !t.Assigned.Before(sw.policy.ObjectiveSetAt) {
 		addToBestCheckpoints(sw.Sweep, sw.policy, sweeps.KeptCheckpoint{Index: t.Index, Checkpoint: c})
 	}

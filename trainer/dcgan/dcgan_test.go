@@ -476,7 +476,7 @@ func TestArtifactsOfAttempts(t *testing.T) {
 	killed, together := errors.New("killed"), map[string]string{}
 	for attempt := 1; attempt <= 5; attempt++ {
 		last = t.TempDir()
-		_, err := train(t.Context(), t, c, &recorder{}, Options{CheckpointDir: checkpoints, ArtifactDir: last, OnCheckpoint: func(string, int64) error { return killed }})
+		_, err := train(t.Context(), t, c, &recorder{}, Options{CheckpointDir: checkpoints, ArtifactDir: last, OnCheckpoint: func(string, int64, bool) error { return killed }})
 		if attempt < 5 != errors.Is(err, killed) {
 			t.Fatalf("attempt %d ends with %v", attempt, err)
 		}

@@ -53,7 +53,7 @@ func Train(ctx context.Context, m *Model, d *data.Dataset, rec Recorder, o Optio
 		Report:   r.report,
 		Progress: rec.Progress,
 	}
-	if err := loop.EnableCheckpoints(o, identity(c, d), r.restore, r.checkpoint); err != nil {
+	if err := loop.EnableCheckpoints(o, identity(c, d), m.Params, r.restore, r.checkpoint); err != nil {
 		return err
 	}
 	return loop.Run(ctx)

@@ -142,14 +142,28 @@ func parseWorkerMetrics(fields map[string]json.RawMessage, key string) (metrics 
 // Checkpoint reports that an entry of the checkpoint directory is complete: the state of the
 // training at a step.
 func (s *Session) Checkpoint(name string, step int64) error {
+	return s.BuiltinCheckpoint(name, step, true)
+}
+
+// BuiltinCheckpoint is [Session.Checkpoint] for a built-in trainer. hasScore is false if the weights have changed since the last evaluation.
+func (s *Session) BuiltinCheckpoint(name string, step int64, hasScore bool) error {
 	if s.ReportPath == "" {
 		return nil
 	}
 	b := append([]byte(`{"checkpoint":`), appendJSONString(nil, name)...)
 	b = append(b, `,"step":`...)
 	b = strconv.AppendInt(b, step, 10)
+	if !hasScore {
+		b = append(b, `,"`+unscoredKey+`":true`...)
+	}
 	return s.appendLine(append(b, "}\n"...))
 }
+
+// unscoredKey marks the line of a checkpoint whose weights no reported value describes.
+const unscoredKey = "_unscored"
+
+// IsUnscored reports whether the last of a report's lines names a checkpoint that has no score.
+func IsUnscored(lines []byte) bool { return fieldOfLastLine(lines, unscoredKey) != nil }
 
 // Reported says whether the report file already has lines from before the checkpoint from
 // which this attempt resumes. These need not be reported again. Call it before anything is

@@ -31,6 +31,7 @@
 //	SWATH_CPUS            The number of CPU cores that the trial may use. It is unset if there is no limit.
 //	SWATH_ADJUSTED        `1` if the checkpoint may have been saved with other parameter values (`method: pbt`).
 //	SWATH_GPU_OPTIONAL    `1` if a built-in trainer has a GPU that the sweep file does not request.
+//	SWATH_BEST_EPOCH      Only for the built-in trainers: the objective, and where to leave the weights of the best epoch.
 //	SWATH_SLOT            The trial's slot on its worker, from 0. Concurrent trials have different slots.
 //	SWATH_PORT            A free TCP port, which no concurrent trial on the worker gets.
 //	MASTER_PORT           The same as `SWATH_PORT`, for PyTorch, unless it is already set.
@@ -82,6 +83,7 @@
 //	logged      Like `metrics`, but written only by the worker: values from a logger such as TensorBoard. They are
 //	            used for metrics that the script does not report, unless it prints better values.
 //	_device     Only for the built-in trainers: why the trial fell back to the CPU, or that it changed devices.
+//	_unscored   Only for the built-in trainers: the line's checkpoint was saved within an epoch, so it has no score.
 //
 // A line without `metrics`, `suggest`, `end` and `error` is flat: every top-level number is a metric, except for `step`, `epoch`, `time`,
 // `timestamp`, `progress` and keys that begin with an underscore. Nested objects are read as in `metrics`. Other values are ignored.

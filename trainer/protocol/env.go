@@ -22,6 +22,7 @@ const (
 	EnvSlot          = "SWATH_SLOT"
 	EnvAdjusted      = "SWATH_ADJUSTED"
 	EnvGPUOptional   = "SWATH_GPU_OPTIONAL"
+	EnvBestEpoch     = "SWATH_BEST_EPOCH"
 	EnvPort          = "SWATH_PORT"
 	// EnvKernel chooses the kernel set of the built-in trainers; package kernel reads it. It is the
 	// only variable with the prefix that trainers inherit from the worker. So a worker that is held

@@ -33,6 +33,8 @@ type Session struct {
 	Seed          int64  // 0 where HasSeed is false
 	HasSeed       bool   // whether the parameters have a seed
 	Adjusted      bool   // whether the checkpoint may come from other parameter values
+	// BestEpoch is nil unless the sweep keeps the best epoch of a built-in trainer.
+	BestEpoch *BestEpochRequest
 
 	mu             sync.Mutex
 	file           *os.File  // the report file once something was written
@@ -62,6 +64,11 @@ func FromEnv() (*Session, error) {
 	}
 	if s.CPUs, err = envInt(EnvCPUs, 0); err != nil {
 		return nil, err
+	}
+	if v := os.Getenv(EnvBestEpoch); v != "" {
+		if err := json.Unmarshal([]byte(v), &s.BestEpoch); err != nil {
+			return nil, fmt.Errorf("read %s: %w", EnvBestEpoch, err)
+		}
 	}
 	if path := os.Getenv(EnvParams); path != "" {
 		b, err := os.ReadFile(path)

@@ -51,7 +51,7 @@ func Train(ctx context.Context, m *Model, d *data.Dataset, rec Recorder, o Optio
 		Progress:        rec.Progress,
 		CheckpointEvery: c.CheckpointEvery,
 	}
-	if err := loop.EnableCheckpoints(o, identity(c, d), r.restore, r.checkpoint); err != nil {
+	if err := loop.EnableCheckpoints(o, identity(c, d), m.Params, r.restore, r.checkpoint); err != nil {
 		return err
 	}
 	return loop.Run(ctx)

@@ -170,10 +170,10 @@ func (at *Attempt) handedOverScore(saved saveTimes) (_ score, ok bool) {
 	return score{value: p.Value, step: p.Step, pairing: p.Pairing, final: true}, ok
 }
 
-// builtinScore is scoreOf for a built-in trainer. It saves right after each evaluation, and may save again before the next one.
+// builtinScore is scoreOf for a built-in trainer. It saves right after an evaluation, or marks the checkpoint as unscored.
 func (at *Attempt) builtinScore(a *announcement, stated *exec.PlacedPoint) score {
 	lines, err := bundle.ReadReportPrefix(exec.ReportFile(at.Dir), a.At.Report)
-	if err != nil || stated == nil || protocol.CheckpointsAfter(lines, stated.Line()) > 1 {
+	if err != nil || stated == nil || protocol.IsUnscored(lines) || protocol.CheckpointsAfter(lines, stated.Line()) > 1 {
 		return score{value: math.NaN(), final: true}
 	}
 	return score{value: stated.Value, step: stated.Step, final: true}

@@ -1,0 +1,97 @@
+package trainer
+
+import (
+	"time"
+
+	"swath/trainer/checkpoint"
+	"swath/trainer/nn"
+)
+
+const (
+	// Saving takes at most one part in savingShare of an attempt's time.
+	savingShare = 10
+	// bytesPerWeight is what a weight takes in a checkpoint, with Adam's two moments.
+	bytesPerWeight = 3 * 4
+	// Checkpoints up to smallCheckpoint bytes take milliseconds, and are never skipped.
+	smallCheckpoint = 8 << 20
+	// assumedTimePerByte is that of a modest disk. It is used until a checkpoint has been timed.
+	assumedTimePerByte = 3 * time.Nanosecond
+)
+
+// saver writes the checkpoints of a loop, and skips those for which there is no time. Once it has skipped one, it keeps the weights of
+// the best epoch, and writes them after the next checkpoint.
+type saver struct {
+	Options
+	dir      *checkpoint.Dir
+	weights  *nn.Params
+	describe func(Position) (*checkpoint.Checkpoint, error)
+	best     bestEpoch
+	perEpoch int
+
+	started    time.Time
+	spent      time.Duration // on saving, since started
+	expected   time.Duration // for the next checkpoint
+	hasSkipped bool
+}
+
+func newSaver(o Options, dir *checkpoint.Dir, weights *nn.Params, describe func(Position) (*checkpoint.Checkpoint, error)) *saver {
+	if o.Now == nil {
+		o.Now = time.Now
+	}
+	return &saver{Options: o, dir: dir, weights: weights, describe: describe, best: newBestEpoch(o.BestEpoch, weights), started: o.Now()}
+}
+
+// attachTo sets the hooks of a loop.
+func (s *saver) attachTo(l *Loop) {
+	l.Checkpoint = s.save
+	size := s.weights.Count() * bytesPerWeight
+	if needsEveryEpoch := s.BestEpoch != nil && s.BestEpoch.Goal == ""; needsEveryEpoch || size <= smallCheckpoint {
+		return
+	}
+	s.expected, s.perEpoch = time.Duration(size)*assumedTimePerByte, l.StepsPerEpoch
+	l.SkipCheckpoint = s.skip
+	report := l.Report
+	l.Report = func(step int64, metrics map[string]float64) error {
+		s.best.observe(metrics)
+		return report(step, metrics)
+	}
+}
+
+// skip reports whether the checkpoint after an epoch would take too long.
+func (s *saver) skip(at Position) (skip bool, err error) {
+	now := s.Now()
+	// The training may end at any moment, so there must be time for its last checkpoint, too.
+	skip = (s.spent+2*s.expected)*savingShare > now.Sub(s.started)
+	s.hasSkipped = s.hasSkipped || skip
+	// An epoch that is saved in full is kept as well, because the worker pauses between large uploads and may miss it.
+	if s.best.endEpoch() && s.hasSkipped {
+		err = s.best.keep(at.Steps(s.perEpoch))
+		s.spent += s.Now().Sub(now)
+	}
+	return skip, err
+}
+
+// save writes a checkpoint. The best epoch follows it, because a trainer that is stopped may not have time for both.
+func (s *saver) save(at Position) error {
+	began := s.Now()
+	c, err := s.describe(at)
+	if err != nil {
+		return err
+	}
+	if err := s.dir.Save(c); err != nil {
+		return err
+	}
+	s.expected = s.Now().Sub(began)
+	endsEpoch := at.Done == 0
+	if s.OnCheckpoint != nil {
+		if err := s.OnCheckpoint(checkpoint.FileName(c.Step), c.Step, endsEpoch); err != nil {
+			return err
+		}
+	}
+	if endsEpoch {
+		s.best.endEpoch() // skip is not called for the last epoch
+	}
+	err = s.best.writeIfBefore(c)
+	s.spent += s.Now().Sub(began)
+	return err
+}
