@@ -29,7 +29,12 @@ func (c Config) Miniature(d nn.Device) (trainer.Miniature, error) {
 			if err != nil {
 				return nil, err
 			}
-			return m.Synthesise(nil, w)
+			images, err := m.Synthesise(nil, w)
+			if err != nil {
+				return nil, err
+			}
+			quality, err := sampleQuality(d, r)
+			return append(images, quality...), err
 		},
 	}, nil
 }

@@ -25,4 +25,7 @@
 // trials with the same options. They are not comparable with the paper's values, which come
 // from 16,384 images and more patches. With few images, even two sets of the same kind have
 // some distance.
+//
+// A [Reference] computes on the CPU, and a [DeviceMeter] on a GPU. They use the same places and
+// directions, so their results differ only by rounding.
 package swd

@@ -40,6 +40,12 @@ type Options struct {
 	Seed       uint64 // decides the places of patches, and the directions
 }
 
+func (o Options) withDefaults() Options {
+	o.Patches = cmp.Or(o.Patches, 64)
+	o.Directions = cmp.Or(o.Directions, 128)
+	return o
+}
+
 // Level is the distance at one level of the pyramid.
 type Level struct {
 	Size     int // of the level, in pixels
@@ -69,8 +75,7 @@ type Reference struct {
 
 // NewReference prepares a set of images. They must not be smaller than a patch.
 func NewReference(images Images, o Options) (*Reference, error) {
-	o.Patches = cmp.Or(o.Patches, 64)
-	o.Directions = cmp.Or(o.Directions, 128)
+	o = o.withDefaults()
 	if o.Patches < 0 || o.Directions < 0 {
 		return nil, fmt.Errorf("%d patches and %d directions: want at least 1 each", o.Patches, o.Directions)
 	}
@@ -114,8 +119,8 @@ const (
 // pyramid. They are in one sorted row for each direction.
 func (r *Reference) project(images Images) [][]float32 {
 	var out [][]float32
-	directions := r.randomDirections()
 	width := patchSize * patchSize * r.channels
+	directions := r.options.randomDirections(width)
 	for _, level := range laplacianPyramid(images) {
 		descriptors := r.samplePatches(level)
 		normalise(descriptors, r.channels)
@@ -129,10 +134,9 @@ func (r *Reference) project(images Images) [][]float32 {
 }
 
 // randomDirections returns random unit vectors, one in each row.
-func (r *Reference) randomDirections() []float32 {
-	width := patchSize * patchSize * r.channels
-	d := make([]float32, r.options.Directions*width)
-	nn.Normal(1)(d, nn.NewRand(r.options.Seed, purposeDirections))
+func (o Options) randomDirections(width int) []float32 {
+	d := make([]float32, o.Directions*width)
+	nn.Normal(1)(d, nn.NewRand(o.Seed, purposeDirections))
 	for at := 0; at < len(d); at += width {
 		row := d[at : at+width]
 		kernel.Scale(row, float32(1/math.Sqrt(kernel.Dot(row, row))), row)
@@ -140,19 +144,28 @@ func (r *Reference) randomDirections() []float32 {
 	return d
 }
 
+// randomPlaces returns the top left pixel of each patch of a level, as y·size + x, image by image.
+func (o Options) randomPlaces(images, size int) []int32 {
+	places := make([]int32, 0, images*o.Patches)
+	for i := range images {
+		random := nn.NewRand(o.Seed, purposePlaces, uint64(size), uint64(i))
+		for range o.Patches {
+			x, y := random.Intn(size-patchSize+1), random.Intn(size-patchSize+1)
+			places = append(places, int32(y*size+x))
+		}
+	}
+	return places
+}
+
 // samplePatches returns patches of a level at random places, one in each row.
 func (r *Reference) samplePatches(level Images) []float32 {
 	line := patchSize * r.channels
 	width := patchSize * line
 	out := make([]float32, level.count()*r.options.Patches*width)
-	for i := range level.count() {
-		random, image := nn.NewRand(r.options.Seed, purposePlaces, uint64(level.Size), uint64(i)), level.image(i)
-		for p := range r.options.Patches {
-			x, y := random.Intn(level.Size-patchSize+1), random.Intn(level.Size-patchSize+1)
-			row := out[(i*r.options.Patches+p)*width:]
-			for dy := range patchSize {
-				copy(row[dy*line:(dy+1)*line], image[level.pixelIndex(x, y+dy):])
-			}
+	for p, place := range r.options.randomPlaces(level.count(), level.Size) {
+		patch, row := level.image(p / r.options.Patches)[int(place)*r.channels:], out[p*width:]
+		for dy := range patchSize {
+			copy(row[dy*line:(dy+1)*line], patch[level.pixelIndex(0, dy):])
 		}
 	}
 	return out
