@@ -52,24 +52,43 @@ func (d *Dataset) Image(s Split, i int) []uint8 {
 // Several goroutines may take batches at once. Batch fails if dst has another length, or if an index is outside the
 // split; dst may then be partly filled.
 func (d *Dataset) FillNormalizedBatch(dst []float32, s Split, idx []int) error {
-	n, plane := d.ImageLen(), d.Height*d.Width
-	if len(dst) != len(idx)*n {
-		return fmt.Errorf("batch of %d images of %s needs %d values, the destination has %d", len(idx), d.Name, len(idx)*n, len(dst))
-	}
-	luts := d.normalizationTables()
-	for k, i := range idx {
-		if i < 0 || i >= s.Len() {
-			return fmt.Errorf("batch of %s: image %d is outside the split of %d images", d.Name, i, s.Len())
-		}
-		src, out := d.Image(s, i), dst[k*n:(k+1)*n]
+	plane, luts := d.Height*d.Width, d.normalizationTables()
+	return d.fillBatch(dst, s, idx, func(out []float32, image []uint8) {
 		for c := range luts {
 			lut := &luts[c]
-			in := src[c*plane : (c+1)*plane]
-			o := out[c*plane : (c+1)*plane]
+			in := image[c*plane : (c+1)*plane]
+			o := out[c*plane:][:len(in)]
 			for j, v := range in {
 				o[j] = lut[v]
 			}
 		}
+	})
+}
+
+// FillInterleavedBatch is [Dataset.FillNormalizedBatch] in NHWC order.
+func (d *Dataset) FillInterleavedBatch(dst []float32, s Split, idx []int) error {
+	plane, luts := d.Height*d.Width, d.normalizationTables()
+	return d.fillBatch(dst, s, idx, func(out []float32, image []uint8) {
+		for c := range luts {
+			lut := &luts[c]
+			for j, v := range image[c*plane : (c+1)*plane] {
+				out[j*len(luts)+c] = lut[v]
+			}
+		}
+	})
+}
+
+// fillBatch calls convert for each of the images idx, with its place in dst.
+func (d *Dataset) fillBatch(dst []float32, s Split, idx []int, convert func(out []float32, image []uint8)) error {
+	n := d.ImageLen()
+	if len(dst) != len(idx)*n {
+		return fmt.Errorf("batch of %d images of %s needs %d values, the destination has %d", len(idx), d.Name, len(idx)*n, len(dst))
+	}
+	for k, i := range idx {
+		if i < 0 || i >= s.Len() {
+			return fmt.Errorf("batch of %s: image %d is outside the split of %d images", d.Name, i, s.Len())
+		}
+		convert(dst[k*n:(k+1)*n], d.Image(s, i))
 	}
 	return nil
 }

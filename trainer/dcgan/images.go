@@ -28,29 +28,9 @@ func Open(ctx context.Context, c *Config, dir string) (*data.Dataset, error) {
 }
 
 // loader fills batches of NHWC images from a dataset, whose images are stored as planes.
-type loader struct {
-	data    *data.Dataset
-	scratch []float32
-}
+type loader struct{ data *data.Dataset }
 
-// fill copies the images idx of a split to dst.
+// fill copies the images idx of a split to the beginning of dst.
 func (l *loader) fill(dst []float32, s data.Split, idx []int) error {
-	n := l.data.ImageLen()
-	if len(l.scratch) < len(idx)*n {
-		l.scratch = make([]float32, len(idx)*n)
-	}
-	planes := l.scratch[:len(idx)*n]
-	if err := l.data.FillNormalizedBatch(planes, s, idx); err != nil {
-		return err
-	}
-	pixels := n / channels
-	for i := range idx {
-		from, to := planes[i*n:(i+1)*n], dst[i*n:(i+1)*n]
-		for c := range channels {
-			for p, v := range from[c*pixels : (c+1)*pixels] {
-				to[p*channels+c] = v
-			}
-		}
-	}
-	return nil
+	return trainer.FillInParallel(l.data.FillInterleavedBatch, dst[:len(idx)*l.data.ImageLen()], s, idx)
 }

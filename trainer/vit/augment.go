@@ -1,6 +1,8 @@
 package vit
 
 import (
+	"slices"
+
 	"swath/trainer/data"
 	"swath/trainer/nn"
 	"swath/trainer/nn/kernel"
@@ -68,27 +70,32 @@ func (a *augmentation) apply(images []float32, idx []int, epoch int) {
 }
 
 // flipAndShiftPlane copies src to dst, mirrored if flip is true, through a window that is shifted by dx and dy.
+// It may change src.
 func (a *augmentation) flipAndShiftPlane(dst, src []float32, flip bool, dx, dy int, black float32) {
 	for y := range a.height {
 		row := dst[y*a.width : (y+1)*a.width]
 		from := y + dy
 		if from < 0 || from >= a.height {
-			for x := range row {
-				row[x] = black
-			}
+			fill(row, black)
 			continue
 		}
+		// The columns from lo to hi show the image, and the others its border.
+		lo := min(max(-dx, 0), a.width)
+		hi := max(min(a.width-dx, a.width), lo)
 		line := src[from*a.width : (from+1)*a.width]
-		for x := range row {
-			at := x + dx
-			switch {
-			case at < 0 || at >= a.width:
-				row[x] = black
-			case flip:
-				row[x] = line[a.width-1-at]
-			default:
-				row[x] = line[at]
-			}
+		if flip {
+			slices.Reverse(line)
 		}
+		fill(row[:lo], black)
+		if lo < hi {
+			copy(row[lo:hi], line[lo+dx:])
+		}
+		fill(row[hi:], black)
+	}
+}
+
+func fill(x []float32, v float32) {
+	for i := range x {
+		x[i] = v
 	}
 }

@@ -202,7 +202,7 @@ func evaluate(ctx context.Context, m *Model, d *data.Dataset, s data.Split) (*ev
 // fill puts images into a batch. Unused places get the label -1, so they add nothing to loss or gradient.
 func (b Batch) fill(d *data.Dataset, s data.Split, idx []int) error {
 	used := len(idx) * d.ImageLen()
-	if err := d.FillNormalizedBatch(b.Images[:used], s, idx); err != nil {
+	if err := trainer.FillInParallel(d.FillNormalizedBatch, b.Images[:used], s, idx); err != nil {
 		return err
 	}
 	clear(b.Images[used:])
