@@ -24,8 +24,11 @@ type Loop struct {
 	// training passed to Checkpoint.
 	From Position
 
-	// Step does step i, from 0, of an epoch, from 1, and returns the loss.
-	Step func(epoch, i int) (loss float64, err error)
+	// StartStep starts step i, from 0, of an epoch, from 1. Steps are finished in the order in which they started.
+	StartStep func(epoch, i int) FinishStep
+	// RunAhead starts each step before the one before it is finished, so that a GPU never waits for the CPU. Only Recent, Report
+	// and Progress are called while a step is unfinished.
+	RunAhead bool
 	// Epoch is called after the last step of an epoch, and returns the epoch's metrics.
 	// trained is how long the epoch's steps took. Nil: no metrics.
 	Epoch func(epoch int, trained time.Duration) (map[string]float64, error)
@@ -111,25 +114,21 @@ func (e InterruptedError) Unwrap() error { return e.cause }
 // run advances at to the end. savedSteps is the number of steps done at the last checkpoint.
 func (l *Loop) run(ctx context.Context, at *Position, savedSteps *int64) error {
 	progressReportedAt := time.Now()
+	afterStep := func() error {
+		if l.isCheckpointDue(*at) {
+			if err := l.saveCheckpoint(*at, savedSteps); err != nil {
+				return err
+			}
+		}
+		if time.Since(progressReportedAt) < progressInterval {
+			return nil
+		}
+		progressReportedAt = time.Now()
+		return l.reportProgress(*at)
+	}
 	for at.Epoch <= l.Epochs {
-		for at.Done < l.StepsPerEpoch {
-			if err := ctx.Err(); err != nil {
-				return err
-			}
-			if err := l.runStep(at); err != nil {
-				return err
-			}
-			if l.CheckpointEvery > 0 && at.Done < l.StepsPerEpoch && at.Steps(l.StepsPerEpoch)%int64(l.CheckpointEvery) == 0 {
-				if err := l.saveCheckpoint(*at, savedSteps); err != nil {
-					return err
-				}
-			}
-			if time.Since(progressReportedAt) >= progressInterval {
-				progressReportedAt = time.Now()
-				if err := l.reportProgress(*at); err != nil {
-					return err
-				}
-			}
+		if err := l.runSteps(ctx, at, afterStep); err != nil {
+			return err
 		}
 		if err := l.endEpoch(at); err != nil {
 			return err
@@ -147,11 +146,14 @@ func (l *Loop) run(ctx context.Context, at *Position, savedSteps *int64) error {
 	return nil
 }
 
-// runStep does the next step, and reports recent metrics if they are due.
-func (l *Loop) runStep(at *Position) error {
-	started := time.Now()
-	loss, err := l.Step(at.Epoch, at.Done)
-	at.Trained += time.Since(started)
+// finishStep waits for the step at the position, and reports recent metrics if they are due. next is nil unless it has started.
+func (l *Loop) finishStep(at *Position, current, next *startedStep) error {
+	loss, err := current.finish(current.since)
+	finished := time.Now()
+	at.Trained += finished.Sub(current.since)
+	if next != nil {
+		next.since = finished
+	}
 	at.Done++
 	step := at.Steps(l.StepsPerEpoch)
 	if err != nil {

@@ -17,7 +17,7 @@ func TestLoop(t *testing.T) {
 	note := func(format string, args ...any) { log = append(log, fmt.Sprintf(format, args...)) }
 	l := Loop{
 		Epochs: 2, StepsPerEpoch: 2,
-		Step: func(epoch, i int) (float64, error) { note("step %d.%d", epoch, i); return 1, nil },
+		StartStep: atOnce(func(epoch, i int) (float64, error) { note("step %d.%d", epoch, i); return 1, nil }),
 		Epoch: func(epoch int, _ time.Duration) (map[string]float64, error) {
 			note("epoch %d", epoch)
 			return map[string]float64{"x": float64(epoch)}, nil
@@ -52,7 +52,7 @@ func TestLoopEnds(t *testing.T) {
 		if name == "cancel" {
 			context = ctx
 		}
-		err := (&Loop{Epochs: 3, StepsPerEpoch: 3, Step: c.step}).Run(context)
+		err := (&Loop{Epochs: 3, StepsPerEpoch: 3, StartStep: atOnce(c.step)}).Run(context)
 		if !errors.Is(err, c.is) || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%s ends the loop with %v, want %q", name, err, c.says)
 		}
@@ -68,13 +68,13 @@ func story(t *testing.T, from Position, last int) (log []string, end Position, e
 	note := func(format string, args ...any) { log = append(log, fmt.Sprintf(format, args...)) }
 	l := Loop{
 		Epochs: 3, StepsPerEpoch: 4, From: from,
-		Step: func(epoch, i int) (float64, error) {
+		StartStep: atOnce(func(epoch, i int) (float64, error) {
 			note("%d.%d", epoch, i)
 			if last--; last == 0 {
 				cancel()
 			}
 			return 1, nil
-		},
+		}),
 		Epoch: func(epoch int, trained time.Duration) (map[string]float64, error) {
 			if trained <= 0 {
 				t.Errorf("epoch %d took %v", epoch, trained)
@@ -159,7 +159,7 @@ func TestLoopSavesOnlyWhatIsNew(t *testing.T) {
 	if err := l.Run(ctx); !errors.Is(err, context.Canceled) || strings.Contains(err.Error(), "disk full") {
 		t.Errorf("cancelled before the first step: %v", err)
 	}
-	l.Step = func(int, int) (float64, error) { return 1, nil }
+	l.StartStep = atOnce(func(int, int) (float64, error) { return 1, nil })
 	if err := l.Run(t.Context()); err == nil || err.Error() != "after step 2: disk full" {
 		t.Errorf("a failed checkpoint gives %v", err)
 	}
@@ -169,7 +169,7 @@ func TestInterruptedLoopReportsAFailedCheckpoint(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	l := Loop{
 		Epochs: 2, StepsPerEpoch: 2,
-		Step:       func(int, int) (float64, error) { cancel(); return 1, nil },
+		StartStep:  atOnce(func(int, int) (float64, error) { cancel(); return 1, nil }),
 		Checkpoint: func(Position) error { return errors.New("disk full") },
 	}
 	want := "interrupted after 1 of 4 steps, without saving a checkpoint\nafter step 1: disk full"
@@ -197,7 +197,7 @@ func TestLoopNamesTheStep(t *testing.T) {
 		"step 9 (epoch 3): out of paper ": {End: end, From: Position{Epoch: 4}},
 	} {
 		l.Epochs, l.StepsPerEpoch, l.Report = 3, 3, ignore
-		l.Step = func(int, int) (float64, error) { return 1, nil }
+		l.StartStep = atOnce(func(int, int) (float64, error) { return 1, nil })
 		if err := l.Run(t.Context()); !errors.Is(err, failure) || err.Error() != strings.TrimSpace(want) {
 			t.Errorf("the loop ends with %v, want %s", err, want)
 		}

@@ -49,12 +49,12 @@ func (r *timedTraining) run(t *testing.T) {
 	}
 	l := Loop{
 		Epochs: len(r.scores), StepsPerEpoch: 2, CheckpointEvery: r.checkpointEvery,
-		Step: func(int, int) (float64, error) {
+		StartStep: atOnce(func(int, int) (float64, error) {
 			w.Data()[0]++
 			r.now = r.now.Add(r.epochTime / 2)
 			reach("step", int(w.Data()[0]))
 			return 0, nil
-		},
+		}),
 		Epoch: func(epoch int, _ time.Duration) (map[string]float64, error) {
 			if reach("evaluation", epoch); strings.HasPrefix(r.stopAt, "evaluation") && ctx.Err() != nil {
 				return nil, ctx.Err()

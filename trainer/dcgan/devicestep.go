@@ -1,68 +1,86 @@
 package dcgan
 
 import (
+	"cmp"
 	"fmt"
 
 	"swath/trainer/nn"
+	"swath/trainer/protocol"
 )
 
-// deviceStep is a whole training step on a device, as one recording. It keeps copies of the results, because later parts of
-// the step overwrite the tensors of earlier parts.
-type deviceStep struct {
-	*nn.Sequence
-	onReal, onGenerated, afterUpdate discriminatorResult // on real images; on generated images; on generated images after the discriminator's update
+// The snapshots of a step on a device, in the order in which recordDeviceStep takes them.
+const (
+	lossOnReal = iota
+	logitsOnReal
+	lossOnGenerated
+	logitsOnGenerated
+	discriminatorChecks
+	lossAfterUpdate // on generated images, after the discriminator's update
+	logitsAfterUpdate
+	allChecks
+)
+
+// startOnDevice starts on a device what updateNetworks does. prepare writes the step's inputs again.
+func (m *Model) startOnDevice(prepare func() error) (wait func() (Result, error)) {
+	finish := m.deviceStep.Start(m.recordDeviceStep)
+	return func() (Result, error) {
+		s, err := finish()
+		switch {
+		case err != nil:
+			return Result{}, fmt.Errorf("running a step: %w", err)
+		case s[discriminatorChecks][0] != 0:
+			return Result{}, m.explainDivergence(prepare, m.differentiateDiscriminator)
+		case s[allChecks][0] != 0:
+			return Result{}, m.explainDivergence(prepare, m.differentiateGenerator)
+		}
+		return Result{
+			LossD: float64(s[lossOnReal][0]) + float64(s[lossOnGenerated][0]), LossG: float64(s[lossAfterUpdate][0]),
+			DX: meanProbability(s[logitsOnReal]), DGZ1: meanProbability(s[logitsOnGenerated]), DGZ2: meanProbability(s[logitsAfterUpdate]),
+		}, nil
+	}
 }
 
-// discriminatorResult is the result of a run of the discriminator. nonFinite[0] is 0 if everything was finite up to this run.
-type discriminatorResult struct{ loss, logits, nonFinite []float32 }
-
-// updateOnDevice does the same as updateNetworks, on a device.
-func (m *Model) updateOnDevice() (r Result, err error) {
-	copy(m.generatorStep.input(), m.generator.input())
-	sequence := m.deviceStep
-	finite, err := sequence.Do(m.recordDeviceStep)
-	if err != nil {
-		return r, fmt.Errorf("running a step: %w", err)
+// explainDivergence repeats the part of a step that was not finite, because later parts and the next step have overwritten its
+// tensors. No weight has changed since that part.
+func (m *Model) explainDivergence(prepare func() error, part func(*Result) error) error {
+	if err := prepare(); err != nil {
+		return err
 	}
-	if sequence.onGenerated.nonFinite[0] != 0 { // no weight was updated: updateNetworks repeats the step part by part, and finds what is not finite
-		return m.updateNetworks()
+	if err := m.generator.Run(); err != nil {
+		return fmt.Errorf("running the generator: %w", err)
 	}
-	r = Result{LossD: float64(sequence.onReal.loss[0]) + float64(sequence.onGenerated.loss[0]), LossG: float64(sequence.afterUpdate.loss[0]),
-		DX: meanProbability(sequence.onReal.logits), DGZ1: meanProbability(sequence.onGenerated.logits), DGZ2: meanProbability(sequence.afterUpdate.logits)}
-	if !finite {
-		return r, m.generatorStep.checkFinite("the generator's loss", r.LossG, m.g.Weights)
-	}
-	return r, nil
+	return cmp.Or(part(&Result{}), fmt.Errorf("%w: a loss or a gradient was not finite", protocol.ErrDiverged))
 }
 
 // recordDeviceStep records the operations of updateNetworks.
-func (m *Model) recordDeviceStep() (err error) {
+func (m *Model) recordDeviceStep() error {
 	sequence := m.deviceStep
-	d := &m.discriminator
+	d, g := &m.discriminator, &m.generatorStep
 	if err := sequence.Run(m.generator.Program); err != nil {
 		return err
 	}
-	sequence.Fill(d.Program, d.targets, 1)
-	if sequence.onReal, err = sequence.runDiscriminator(d, m.d.Weights); err != nil {
+	if err := m.recordLoss(d, 1, m.d.Weights); err != nil {
 		return err
 	}
 	if err := accumulateGradients(m.d.Weights, true); err != nil {
 		return err
 	}
 	sequence.CopyToInput(d.Program, d.in, m.generator.out, m.generator.Program)
-	sequence.Fill(d.Program, d.targets, 0)
-	if sequence.onGenerated, err = sequence.runDiscriminator(d, m.d.Weights); err != nil {
+	if err := m.recordLoss(d, 0, m.d.Weights); err != nil {
 		return err
 	}
 	if err := accumulateGradients(m.d.Weights, false); err != nil {
 		return err
 	}
+	sequence.SnapshotChecks()
 	if err := sequence.Update(m.d.Optimizer, m.d.Weights); err != nil {
 		return err
 	}
-	if sequence.afterUpdate, err = sequence.runDiscriminator(&m.generatorStep, m.g.Weights); err != nil {
+	sequence.CopyToInput(g.Program, g.in, m.generator.in, m.generator.Program)
+	if err := m.recordLoss(g, 1, m.g.Weights); err != nil {
 		return err
 	}
+	sequence.SnapshotChecks()
 	for _, l := range m.g.learners {
 		if err := sequence.Update(l.Optimizer, l.Weights); err != nil {
 			return err
@@ -71,12 +89,13 @@ func (m *Model) recordDeviceStep() (err error) {
 	return nil
 }
 
-// runDiscriminator runs a graph that ends in the discriminator's loss, and keeps its results.
-func (t *deviceStep) runDiscriminator(g *graph, weights []*nn.Trainable) (result discriminatorResult, err error) {
-	if err := t.Run(g.Program); err != nil {
-		return result, err
+// recordLoss records a run of a graph that ends in the discriminator's loss for a target, with snapshots of the loss and the logits.
+func (m *Model) recordLoss(g *graph, target float32, weights []*nn.Trainable) error {
+	sequence := m.deviceStep
+	sequence.Fill(g.Program, g.targets, target)
+	if err := sequence.Run(g.Program); err != nil {
+		return err
 	}
-	result.loss, result.logits = t.Snapshot(g.Program, g.loss), t.Snapshot(g.Program, g.logits)
-	result.nonFinite, err = t.CheckFinite(g.Program, g.loss, weights)
-	return result, err
+	sequence.Snapshot(g.Program, g.loss, g.logits)
+	return sequence.CheckFinite(g.Program, g.loss, weights)
 }

@@ -31,7 +31,7 @@ type Model struct {
 	g generatorLearners // the generator's weights and optimizers
 	d trainer.Learner   // the discriminator's
 
-	deviceStep *deviceStep // a step on a device; nil if the CPU computes
+	deviceStep *nn.Sequence // a step on a device; nil if the CPU computes
 
 	// mapping and synthesis are the two halves of the generator for evaluation. With the
 	// plain generator, mapping has no program, and w is z.
@@ -79,7 +79,7 @@ func NewModelOn(d nn.Device, c Config) (*Model, error) {
 	}
 	fill(m.generatorStep.InputBuffer(m.generatorStep.targets), 1) // the generator is rewarded if its images are taken for real
 	if d != nil {
-		m.deviceStep = &deviceStep{Sequence: nn.NewSequence(d)}
+		m.deviceStep = nn.NewSequence(d)
 	}
 	return m, nil
 }

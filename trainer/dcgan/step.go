@@ -26,44 +26,40 @@ func (m *Model) RealBatch() []float32 { return m.discriminator.input() }
 // k = 1, and with the non-saturating loss for the generator. If a loss or a gradient is not finite,
 // the weights of that network are not updated. The error then wraps protocol.ErrDiverged and names the
 // first tensor that was not finite.
-func (m *Model) Step() (Result, error) {
-	m.clock.Step++
-	drawLatents(m.generator.input(), m.Config.Seed, purposeStep, m.clock.Step)
-	if m.deviceStep != nil {
-		return m.updateOnDevice()
+func (m *Model) Step() (Result, error) { return m.startStep(func() error { return nil })() }
+
+// startStep starts [Model.Step] on the real images that fill writes. A device computes it while the caller goes on, and the next
+// step may start before wait is called. After a divergence, no later step on a device updates the weights.
+func (m *Model) startStep(fill func() error) (wait func() (Result, error)) {
+	step := m.clock.Step + 1
+	prepare := func() error {
+		m.clock.Step = step
+		drawLatents(m.generator.input(), m.Config.Seed, purposeStep, step)
+		return fill()
 	}
-	return m.updateNetworks()
+	var r Result
+	err := prepare()
+	if err == nil && m.deviceStep != nil {
+		return m.startOnDevice(prepare)
+	}
+	if err == nil {
+		r, err = m.updateNetworks()
+	}
+	return func() (Result, error) { return r, err }
 }
 
 // updateNetworks does a step with the latents in the generator's input.
 func (m *Model) updateNetworks() (r Result, err error) {
-	z := m.generator.input()
 	if err := m.generator.Run(); err != nil {
 		return r, fmt.Errorf("running the generator: %w", err)
 	}
-	onReal, err := m.runDiscriminator(1, "on real images", &r.DX)
-	if err != nil {
+	if err := m.differentiateDiscriminator(&r); err != nil {
 		return r, err
 	}
-	m.discriminator.CopyToInput(m.discriminator.in, m.generator.out, m.generator.Program)
-	onGenerated, err := m.runDiscriminator(0, "on generated images", &r.DGZ1)
-	if err != nil {
-		return r, err
-	}
-	r.LossD = onReal + onGenerated
 	if err := m.d.Optimizer.Step(m.d.Weights); err != nil {
 		return r, fmt.Errorf("updating the discriminator: %w", err)
 	}
-
-	copy(m.generatorStep.input(), z)
-	if err := m.generatorStep.Run(); err != nil {
-		return r, fmt.Errorf("running the generator's step: %w", err)
-	}
-	if r.LossG, err = m.generatorStep.Scalar(m.generatorStep.loss); err != nil {
-		return r, err
-	}
-	r.DGZ2 = meanProbability(m.generatorStep.Read(m.generatorStep.logits))
-	if err := m.generatorStep.checkFinite("the generator's loss", r.LossG, m.g.Weights); err != nil {
+	if err := m.differentiateGenerator(&r); err != nil {
 		return r, err
 	}
 	for _, l := range m.g.learners {
@@ -72,6 +68,31 @@ func (m *Model) updateNetworks() (r Result, err error) {
 		}
 	}
 	return r, nil
+}
+
+// differentiateDiscriminator computes the discriminator's gradients and its part of r, after a run of the generator.
+func (m *Model) differentiateDiscriminator(r *Result) error {
+	onReal, err := m.runDiscriminator(1, "on real images", &r.DX)
+	if err != nil {
+		return err
+	}
+	m.discriminator.CopyToInput(m.discriminator.in, m.generator.out, m.generator.Program)
+	onGenerated, err := m.runDiscriminator(0, "on generated images", &r.DGZ1)
+	r.LossD = onReal + onGenerated
+	return err
+}
+
+// differentiateGenerator computes the generator's gradients and its part of r, after a run of the generator.
+func (m *Model) differentiateGenerator(r *Result) (err error) {
+	copy(m.generatorStep.input(), m.generator.input())
+	if err := m.generatorStep.Run(); err != nil {
+		return fmt.Errorf("running the generator's step: %w", err)
+	}
+	if r.LossG, err = m.generatorStep.Scalar(m.generatorStep.loss); err != nil {
+		return err
+	}
+	r.DGZ2 = meanProbability(m.generatorStep.Read(m.generatorStep.logits))
+	return m.generatorStep.checkFinite("the generator's loss", r.LossG, m.g.Weights)
 }
 
 // runDiscriminator runs the discriminator on its input, with the target 1 for real and 0 for generated images.

@@ -46,7 +46,7 @@ func Train(ctx context.Context, m *Model, d *data.Dataset, rec Recorder, o Optio
 	r.log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	loop := trainer.Loop{
 		Epochs: c.Epochs, StepsPerEpoch: r.perEpoch,
-		Step:   r.step,
+		StartStep: r.startStep, RunAhead: o.Device != nil,
 		Epoch:  func(epoch int, _ time.Duration) (map[string]float64, error) { return r.endEpoch(ctx, epoch) },
 		End:    r.writeFinalPictures,
 		Recent: r.takeRecentMetrics, RecentEvery: c.ReportEvery,
@@ -74,23 +74,23 @@ type run struct {
 	recent tally // since the last report
 }
 
-// step trains on batch i of an epoch. It returns the loss of the discriminator.
-func (r *run) step(epoch, i int) (float64, error) {
-	started := time.Now()
+// startStep starts to train on batch i of an epoch. The step's loss is that of the discriminator.
+func (r *run) startStep(epoch, i int) trainer.FinishStep {
 	c := &r.model.Config
 	d := r.loader.data
 	if r.epoch != epoch {
 		r.epoch, r.order = epoch, data.ShuffledOrder(d.Train.Len(), c.Seed, uint64(epoch))
 	}
-	if err := r.loader.fill(r.model.RealBatch(), d.Train, r.order[i*c.BatchSize:(i+1)*c.BatchSize]); err != nil {
-		return 0, err
+	idx := r.order[i*c.BatchSize : (i+1)*c.BatchSize]
+	wait := r.model.startStep(func() error { return r.loader.fill(r.model.RealBatch(), d.Train, idx) })
+	return func(since time.Time) (float64, error) {
+		result, err := wait()
+		if err != nil {
+			return 0, err
+		}
+		r.recent.add(result, time.Since(since))
+		return result.LossD, nil
 	}
-	result, err := r.model.Step()
-	if err != nil {
-		return 0, err
-	}
-	r.recent.add(result, time.Since(started))
-	return result.LossD, nil
 }
 
 // takeRecentMetrics returns the metrics of the steps since its previous call.

@@ -82,22 +82,6 @@ func launchUpdates(d Recorder, o updater, weights []*Trainable, bad []float32) e
 	return nil
 }
 
-// trainOn is [Program.Train].
-func (p *Program) trainOn(d Device, loss *Tensor, weights []*Trainable, o Optimizer) (finite bool, err error) {
-	if p.training == nil {
-		p.training = NewSequence(d)
-	}
-	return p.training.Do(func() error {
-		if err := p.training.Run(p); err != nil {
-			return err
-		}
-		if _, err := p.training.CheckFinite(p, loss, weights); err != nil {
-			return err
-		}
-		return p.training.Update(o, weights)
-	})
-}
-
 func (a *Adam) beginStep(weights []*Trainable) ([]float32, error) {
 	if _, err := a.stateVectors(weights); err != nil { // makes them
 		return nil, fmt.Errorf("adam: %w", err)

@@ -13,9 +13,8 @@ type Tensor struct{ node *gorgonia.Node }
 
 // Program is a compiled net, to be run over and over.
 type Program struct {
-	net      *Net
-	machine  gorgonia.VM
-	training *Sequence // of Train, on a device
+	net     *Net
+	machine gorgonia.VM
 }
 
 // Compile compiles the net. No operation can be added afterwards.
@@ -40,11 +39,8 @@ func (p *Program) Run() error {
 }
 
 // Train runs the program and updates the weights by their gradients. If the loss or a gradient is not finite,
-// the weights stay as they are.
+// the weights stay as they are. On a device, [Sequence.Train] is faster.
 func (p *Program) Train(loss *Tensor, weights []*Trainable, o Optimizer) (finite bool, err error) {
-	if d := p.net.space.Device; d != nil {
-		return p.trainOn(d, loss, weights, o)
-	}
 	_, adam := o.(*Adam)
 	setGradientDeferral(weights, adam)
 	defer setGradientDeferral(weights, false)

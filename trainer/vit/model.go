@@ -3,6 +3,7 @@ package vit
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"swath/trainer"
 	"swath/trainer/nn"
@@ -25,6 +26,7 @@ type Model struct {
 // network is one graph of the model, with its inputs and outputs.
 type network struct {
 	program        *nn.Program
+	sequence       *nn.Sequence // of all that is computed for a batch
 	images, labels *nn.Tensor   // batch × channels × size × size; batch
 	qkv, layers    []*nn.Tensor // of each encoder layer: (batch·tokens) × 3·dim, (batch·tokens) × dim
 	logits, loss   *nn.Tensor   // batch × classes; scalar
@@ -62,6 +64,7 @@ func NewModelOn(d nn.Device, c Config) (*Model, error) {
 	if m.eval.program, err = eval.Compile(); err != nil {
 		return nil, fmt.Errorf("building the evaluation graph: %w", err)
 	}
+	m.train.sequence, m.eval.sequence = nn.NewSequence(d), nn.NewSequence(d)
 	m.learner.Optimizer = c.newOptimizer()
 	if c.ProbeLayers {
 		// This graph runs between two batches of the evaluation and must not overwrite their results. So it has
@@ -165,53 +168,112 @@ type Result struct {
 // Step trains one step on the training batch: forward, backward, update. The result belongs to the weights
 // before the update, with dropout. If the loss or a gradient is not finite, the weights are not updated. The
 // error then wraps protocol.ErrDiverged and names the first tensor that was not finite.
-func (m *Model) Step() (Result, error) {
+func (m *Model) Step() (Result, error) { return m.startStep(keepBatch)() }
+
+// startStep starts [Model.Step] on the batch that fill writes. A device computes it while the caller goes on, and the next step may
+// start before wait is called. After a divergence, no later step on a device updates the weights.
+func (m *Model) startStep(fill func() error) (wait func() (Result, error)) {
 	m.clock.Step++
-	finite, err := m.train.program.Train(m.train.loss, m.learner.Weights, m.learner.Optimizer)
-	if err != nil {
-		return Result{}, fmt.Errorf("updating the weights: %w", err)
+	step := m.clock.Step
+	w := m.train
+	finish := w.start(fill, func() error {
+		if err := w.sequence.Train(w.program, w.loss, m.learner.Weights, m.learner.Optimizer); err != nil {
+			return err
+		}
+		w.sequence.SnapshotChecks()
+		return nil
+	})
+	return func() (Result, error) {
+		out, err := finish()
+		if err != nil {
+			return Result{}, fmt.Errorf("updating the weights: %w", err)
+		}
+		if nonFinite := out.snapshots[0]; nonFinite[0] != 0 {
+			m.clock.Step = step // for the same dropout
+			return out.Result, w.explainDivergence(fill, out.Result)
+		}
+		return out.Result, nil
 	}
-	r, err := m.train.result()
-	if err == nil && !finite {
-		err = m.train.newDivergenceError(r)
-	}
-	return r, err
 }
 
 // Evaluate computes the loss of the evaluation batch, without dropout. If the loss is not finite, the error
 // wraps protocol.ErrDiverged.
 func (m *Model) Evaluate() (Result, error) {
-	r, err := m.eval.run()
-	if err == nil && !r.isFinite() {
-		err = m.eval.newDivergenceError(r)
+	out, err := m.startEvaluation(keepBatch)()
+	return out.Result, err
+}
+
+// startEvaluation is to [Model.Evaluate] what startStep is to Step. If layers are probed, the output has a snapshot for each
+// encoder layer: the logits that the head computes from its class tokens.
+func (m *Model) startEvaluation(fill func() error) (wait func() (output, error)) {
+	w := m.eval
+	finish := w.start(fill, func() error {
+		if err := w.sequence.Run(w.program); err != nil || m.probe == nil {
+			return err
+		}
+		for l, layer := range w.layers {
+			w.sequence.CopyToInput(m.probe.program, m.probe.class, layer, w.program)
+			if err := w.sequence.Run(m.probe.program); err != nil {
+				return fmt.Errorf("probing encoder layer %d: %w", l+1, err)
+			}
+			w.sequence.Snapshot(m.probe.program, m.probe.logits)
+		}
+		return nil
+	})
+	return func() (output, error) {
+		out, err := finish()
+		if err == nil && !out.isFinite() {
+			err = w.explainDivergence(fill, out.Result)
+		}
+		return out, err
 	}
-	return r, err
+}
+
+// keepBatch leaves a batch as the caller of the model has filled it.
+func keepBatch() error { return nil }
+
+// output is what a network has computed for a batch. It is in memory of its own, which later batches do not overwrite.
+type output struct {
+	Result
+	labels    []int32
+	logits    []float32
+	snapshots [][]float32 // the others that the sequence has taken
+}
+
+// start fills the batch, and starts the sequence that describe describes.
+func (w *network) start(fill, describe func() error) (wait func() (output, error)) {
+	if err := fill(); err != nil {
+		return func() (output, error) { return output{}, err }
+	}
+	labels := slices.Clone(w.batch().Labels)
+	finish := w.sequence.Start(func() error {
+		if err := describe(); err != nil {
+			return err
+		}
+		w.sequence.Snapshot(w.program, w.loss, w.logits)
+		return nil
+	})
+	return func() (output, error) {
+		snapshots, err := finish()
+		if err != nil {
+			return output{}, err
+		}
+		others := len(snapshots) - 2
+		loss, logits := snapshots[others], snapshots[others+1]
+		return output{Result{Loss: float64(loss[0]), Correct: nn.CountCorrect(logits, labels)}, labels, logits, snapshots[:others]}, nil
+	}
 }
 
 // predictions returns the classes that the model predicted for the last evaluated batch.
-func (m *Model) predictions() []int {
-	logits := m.eval.program.Read(m.eval.logits)
+func (m *Model) predictions() []int { return m.classesOf(m.eval.program.Read(m.eval.logits)) }
+
+// classesOf returns the class with the highest logit for each image of a batch.
+func (m *Model) classesOf(logits []float32) []int {
 	classes := make([]int, m.Config.BatchSize)
 	for i := range classes {
 		classes[i] = nn.ArgMax(logits[i*m.Config.Classes : (i+1)*m.Config.Classes])
 	}
 	return classes
-}
-
-// countCorrectAtLayer runs the head on the class token after encoder layer l, counted from 0. It returns how many images
-// of the last evaluated batch the head then classifies correctly.
-func (m *Model) countCorrectAtLayer(l int) (correct int, err error) {
-	c := &m.Config
-	class := m.probe.program.InputBuffer(m.probe.class)
-	x := m.eval.program.Read(m.eval.layers[l])
-	stride := len(x) / c.BatchSize // the last layer has only one token for each image
-	for i := range c.BatchSize {
-		copy(class[i*c.EmbedDim:(i+1)*c.EmbedDim], x[i*stride:])
-	}
-	if err := m.probe.program.Run(); err != nil {
-		return 0, fmt.Errorf("probing encoder layer %d: %w", l+1, err)
-	}
-	return nn.CountCorrect(m.probe.program.Read(m.probe.logits), m.eval.batch().Labels), nil
 }
 
 // attentionMap returns how much the class token attends to each patch in encoder layer l, counted from 0, as the
@@ -225,8 +287,15 @@ func (m *Model) attentionMap(l, i int) []float32 {
 // isFinite reports whether the loss is neither NaN nor infinite.
 func (r Result) isFinite() bool { return !math.IsNaN(r.Loss) && !math.IsInf(r.Loss, 0) }
 
-// newDivergenceError returns the error of a run whose loss or gradients are not finite.
-func (w *network) newDivergenceError(r Result) error {
+// explainDivergence returns the error of a batch whose loss or gradients are not finite. It computes the batch again,
+// because the next one may have overwritten its tensors.
+func (w *network) explainDivergence(fill func() error, r Result) error {
+	if err := fill(); err != nil {
+		return err
+	}
+	if err := w.program.Run(); err != nil {
+		return err
+	}
 	first := w.program.DescribeFirstNonFinite()
 	if first == "" { // the tensors are finite, but their sum is not
 		first = "every tensor is finite"
@@ -234,22 +303,6 @@ func (w *network) newDivergenceError(r Result) error {
 		first = "first, " + first
 	}
 	return fmt.Errorf("%w: the loss is %v; %s (a smaller learning rate may help)", protocol.ErrDiverged, r.Loss, first)
-}
-
-func (w *network) run() (Result, error) {
-	if err := w.program.Run(); err != nil {
-		return Result{}, err
-	}
-	return w.result()
-}
-
-// result returns the result of the last run.
-func (w *network) result() (Result, error) {
-	loss, err := w.program.Scalar(w.loss)
-	if err != nil {
-		return Result{}, err
-	}
-	return Result{Loss: loss, Correct: nn.CountCorrect(w.program.Read(w.logits), w.batch().Labels)}, nil
 }
 
 // FLOPs returns the floating-point operations of one training step as implemented. By convention, only matrix

@@ -7,6 +7,7 @@ import (
 
 	"swath/trainer"
 	"swath/trainer/data"
+	"swath/trainer/nn"
 )
 
 // Recorder receives what a training measures. A protocol.Session is a Recorder.
@@ -41,7 +42,7 @@ func Train(ctx context.Context, m *Model, d *data.Dataset, rec Recorder, o Optio
 	r.history.AlreadyReported = o.AlreadyReported
 	loop := trainer.Loop{
 		Epochs: c.Epochs, StepsPerEpoch: r.perEpoch,
-		Step: r.step,
+		StartStep: r.startStep, RunAhead: o.Device != nil,
 		Epoch: func(_ int, trained time.Duration) (map[string]float64, error) {
 			return r.endEpoch(ctx, trained)
 		},
@@ -82,26 +83,31 @@ func newRun(m *Model, d *data.Dataset, rec Recorder) (*run, error) {
 		history: trainer.History{Sink: rec.Report}}, nil
 }
 
-// step trains on the i-th batch of an epoch.
-func (r *run) step(epoch, i int) (float64, error) {
+// startStep starts to train on the i-th batch of an epoch.
+func (r *run) startStep(epoch, i int) trainer.FinishStep {
 	c := &r.model.Config
 	if r.epoch != epoch {
 		r.epoch, r.order = epoch, data.ShuffledOrder(r.data.Train.Len(), c.Seed, uint64(epoch))
 	}
 	idx := r.order[i*c.BatchSize : min((i+1)*c.BatchSize, len(r.order))]
-	if err := r.batch.fill(r.data, r.data.Train, idx); err != nil {
-		return 0, err
-	}
-	r.augment.apply(r.batch.Images, idx, epoch)
 	at := trainer.Position{Epoch: epoch, Done: i}
 	r.model.learner.Optimizer.SetLearningRate(c.learningRateAt(at.Steps(r.perEpoch), r.perEpoch))
-	result, err := r.model.Step()
-	if err != nil {
-		return 0, err
+	wait := r.model.startStep(func() error {
+		if err := r.batch.fill(r.data, r.data.Train, idx); err != nil {
+			return err
+		}
+		r.augment.apply(r.batch.Images, idx, epoch)
+		return nil
+	})
+	return func(time.Time) (float64, error) {
+		result, err := wait()
+		if err != nil {
+			return 0, err
+		}
+		r.sum.add(result, len(idx))
+		r.recent.add(result, len(idx))
+		return result.Loss, nil
 	}
-	r.sum.add(result, len(idx))
-	r.recent.add(result, len(idx))
-	return result.Loss, nil
 }
 
 // takeRecentMetrics returns the metrics of the steps since its previous call.
@@ -166,37 +172,43 @@ func evaluate(ctx context.Context, m *Model, d *data.Dataset, s data.Split) (*ev
 	if m.probe != nil {
 		e.layers = make([]int, len(m.eval.layers))
 	}
-	batch := m.EvalBatch()
-	idx := make([]int, 0, m.Config.BatchSize)
+	// Each batch starts before the one before it is counted, so that a device never waits for the CPU.
+	countPrevious := func() error { return nil }
 	for from := 0; from < s.Len(); from += m.Config.BatchSize {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		idx = idx[:0]
-		for i := from; i < min(from+m.Config.BatchSize, s.Len()); i++ {
-			idx = append(idx, i)
-		}
-		if err := batch.fill(d, s, idx); err != nil {
+		count := e.startBatch(m, d, s, from)
+		if err := countPrevious(); err != nil {
 			return nil, err
 		}
-		result, err := m.Evaluate()
+		countPrevious = count
+	}
+	return e, countPrevious()
+}
+
+// startBatch starts to evaluate the batch that begins with image from. count waits for its results, and adds them to e.
+func (e *evaluation) startBatch(m *Model, d *data.Dataset, s data.Split, from int) (count func() error) {
+	idx := make([]int, min(m.Config.BatchSize, s.Len()-from))
+	for k := range idx {
+		idx[k] = from + k
+	}
+	wait := m.startEvaluation(func() error { return m.EvalBatch().fill(d, s, idx) })
+	return func() error {
+		out, err := wait()
 		if err != nil {
-			return nil, err
+			return err
 		}
-		e.add(result, len(idx))
-		predicted := m.predictions()
+		e.add(out.Result, len(idx))
+		predicted := m.classesOf(out.logits)
 		for k, i := range idx {
 			e.confusion[s.Labels[i]][predicted[k]]++
 		}
-		for l := range e.layers {
-			correct, err := m.countCorrectAtLayer(l)
-			if err != nil {
-				return nil, err
-			}
-			e.layers[l] += correct
+		for l, logits := range out.snapshots {
+			e.layers[l] += nn.CountCorrect(logits, out.labels)
 		}
+		return nil
 	}
-	return e, nil
 }
 
 // fill puts images into a batch. Unused places get the label -1, so they add nothing to loss or gradient.

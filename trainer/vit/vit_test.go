@@ -145,11 +145,14 @@ func TestModelGradient(t *testing.T) {
 	}
 	fillRandom(m, 1)
 	loss := func() float64 {
-		r, err := m.train.run()
+		if err := m.train.program.Run(); err != nil {
+			t.Fatal(err)
+		}
+		l, err := m.train.program.Scalar(m.train.loss)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return r.Loss
+		return l
 	}
 	r := nn.NewRand(2)
 	for _, w := range m.Params.All() { // away from the start, where the head is small and biases are zero
