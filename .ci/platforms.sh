@@ -67,7 +67,7 @@ step_wine() {
 # Tests the built-in trainers on a GPU. No GPU is needed, because pocl runs OpenCL on the CPU. A test that finds no
 # device fails. The step also checks that the committed helper program matches its source.
 step_gpu() {
-	debian pocl-opencl-icd ocl-icd-libopencl1 gcc libc6-dev
+	debian pocl-opencl-icd ocl-icd-libopencl1 gcc libc6-dev python3
 	missing+=" tags" # the step slow runs the slow tests, which use no device
 	SWATH_DEVICE_TESTS=1 gotest ./trainer ./trainer/device/... ./trainer/vit ./trainer/dcgan
 	SWATH_DEVICE_TESTS=1 gotest -run FullSize ./trainer/bench
@@ -76,6 +76,8 @@ step_gpu() {
 	# The same training runs as on an NVIDIA GPU: a strict interpreter runs the committed PTX.
 	trainer/device/testdata/build.sh "$scratch/cuda"
 	SWATH_DEVICE_TESTS=cuda LD_LIBRARY_PATH=$scratch/cuda gotest -run 'Operations|Patches|Device' ./trainer/device ./trainer/vit ./trainer/dcgan
+	build_swath
+	SWATH_BIN=$scratch/bin/swath bench/gpu/test.sh "$scratch/cuda"
 	mkdir "$scratch/gpu"
 	trainer/device/build.sh "$scratch/gpu"
 	local built

@@ -1,16 +1,19 @@
 # The Python module, and the tests with real frameworks.
 
 step_pylint() {
-	local bin linted=(python test/macos test/wine worker/code bench/search bench/checkpoints.py docs/hooks.py)
+	local bin linted=(python test/macos test/wine worker/code bench/search bench/gpu bench/checkpoints.py docs/hooks.py)
 	local pytorch_sources=(examples/builtin test/frameworks/testdata/builtin)
-	linted+=("${pytorch_sources[@]}")
+	local pytorch_benchmarks=(bench/torch/{gpu_step,gpu_trial,quality}.py)
+	linted+=("${pytorch_sources[@]}" "${pytorch_benchmarks[@]}")
 	bin=$(linters_python)
 	"$bin" -m ruff check "${linted[@]}"
 	"$bin" -m ruff format --check "${linted[@]}"
 	"$bin" -m mypy python/swath python/build_swath.py worker/code/snapshot.py worker/code/sitecustomize.py test/macos
 	"$bin" -m mypy --ignore-missing-imports bench/search bench/checkpoints.py
+	"$bin" -m mypy bench/gpu
 	# PyTorch is too large to install for this step, so its classes are unknown.
 	"$bin" -m mypy --ignore-missing-imports --allow-subclassing-any "${pytorch_sources[@]}"
+	"$bin" -m mypy --ignore-missing-imports --follow-imports=skip "${pytorch_benchmarks[@]}"
 	mkdir "$scratch/examples"
 	awk -v dir="$scratch/examples" '/^```/ { n++; copy = $0 == "```python"; next } copy { print >(dir "/example" n ".py") }' \
 		README.md docs/guides/{python,migrate-from-optuna}.md

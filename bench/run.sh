@@ -7,15 +7,30 @@
 # Times need an idle Linux machine. The regrets of search, which takes hours, and the rates of statistics are deterministic.
 #
 #   PYTHON    a Python with the packages of bench/requirements.txt; by default, they are installed in the user's cache
-#   BASELINE  another swath binary, such as the last release; scheduling and queries then alternate between the two
+#   SWATH_BIN the swath binary to measure; by default, it is built
+#   BASELINE  another swath binary, such as the last release; scheduling, queries and the steps of gpu then measure both
 #   ROUNDS    rounds of each measurement in scheduling and queries (default 3)
 #   SIZE      of the checkpoint in checkpoints (default 3GB); TMPDIR needs room for four copies
 #
 # The sections match and outside are skipped without SEARCH_DATA, a directory that bench/search/outside/tasks.py describes.
+#
+# The section gpu needs an NVIDIA GPU, and is left out of all sections without one. It checks and measures the built-in trainers
+# beside PyTorch, prints one table, and ends within eight minutes. It needs no network and no dataset, and no Go if the binaries
+# are given. It installs nothing: PYTHON, or else python3, must have torch, numpy and pillow for the parts torch-*.
+#
+#   PARTS          some of: doctor tests steps sweeps torch-sweeps torch-steps (default all, in this order)
+#   ONLY           a regular expression that selects tests, steps and sweeps by their row in the table, such as 'patch 4|@dcgan'
+#   TEST_BINARIES  a directory with the results of `go test -c` for trainer and trainer/{device,vit,dcgan}; missing ones are built
+#   FULL_LENGTH    if set, the sweeps run for the library's epochs
+#   TIME_LIMIT     seconds for all parts together (default 460, or 7200 with FULL_LENGTH)
+#   LOGS           a directory that keeps the output of every program and trial
+#   SMALL          if set, models and epochs are tiny, to test the section itself; TORCH_DEVICE=cpu tests PyTorch's side without a GPU
+#
+# Relative paths start at the project's root.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-all=(trainers scheduling queries dashboard imports checkpoints statistics search match outside)
+portable=(trainers scheduling queries dashboard imports checkpoints statistics search match outside)
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 export CGO_ENABLED=0 SWATH_HOME=$scratch/home PYTHONDONTWRITEBYTECODE=1
@@ -66,6 +81,10 @@ timed() {
 section_trainers() {
 	need_python
 	show python3 bench/torch/compare.py --swath "$scratch/bin/swath"
+}
+
+section_gpu() {
+	"${PYTHON:-python3}" bench/gpu/measure.py
 }
 
 # The limits are a run without syncing to disk, and for trials that start processes, the bare loops that dispatch runs itself.
@@ -193,15 +212,22 @@ section_outside() {
 # main is a function, so that bash reads the whole file before the first section begins.
 main() {
 	local name
-	(($# > 0)) || set -- "${all[@]}"
+	if (($# == 0)); then
+		set -- "${portable[@]}"
+		if nvidia-smi -L >/dev/null 2>&1; then set -- "$@" gpu; fi
+	fi
 	for name in "$@"; do
 		if ! declare -F "section_$name" >/dev/null; then
-			echo "error: there is no section $name; the sections are: ${all[*]}" >&2
+			echo "error: there is no section $name; the sections are: ${portable[*]} gpu" >&2
 			exit 2
 		fi
 	done
 	mkdir "$scratch/bin"
-	go build -o "$scratch/bin/swath" .
+	if [[ -n ${SWATH_BIN:-} ]]; then
+		cp "$SWATH_BIN" "$scratch/bin/swath"
+	else
+		go build -o "$scratch/bin/swath" .
+	fi
 	PATH=$scratch/bin:$PATH
 	for name in "$@"; do
 		printf '\n=== %s\n' "$name"

@@ -33,8 +33,17 @@ def parse(doc, defaults, options=None):
     if options:
         options(parser)
     args = parser.parse_args()
+    params = parameters(defaults, args.param)
+    # PyTorch's own threads; those of OpenBLAS are set by the environment (compare.py).
+    torch.set_num_threads(args.threads)
+    torch.manual_seed(0)
+    return args, params
+
+
+def parameters(defaults: dict, texts: list[str]) -> dict:
+    """Returns the defaults, changed by texts of the form name=value."""
     params = {"precision": "float32", **defaults}
-    for text in args.param:
+    for text in texts:
         name, equals, value = text.partition("=")
         if not equals or name not in params:
             sys.exit(f"parameter {text!r}: want name=value, with a name of {', '.join(params)}")
@@ -42,18 +51,20 @@ def parse(doc, defaults, options=None):
             params[name] = type(params[name])(value)
         except ValueError:
             sys.exit(f"parameter {text!r}: {value!r} is no {type(params[name]).__name__}")
-    # PyTorch's own threads; those of OpenBLAS are set by the environment (compare.py).
-    torch.set_num_threads(args.threads)
-    torch.manual_seed(0)
-    return args, params
+    return params
 
 
 def cast(network, precision):
     """Lets the network compute with PyTorch's autocast if the precision is bf16. Its result is float32."""
     if precision != "bf16":
         return
-    forward = torch.autocast("cpu", torch.bfloat16)(network.forward)
-    network.forward = lambda *inputs: forward(*inputs).float()
+    forward, device = network.forward, next(network.parameters()).device.type
+
+    def forward_in_bf16(*inputs: object) -> torch.Tensor:
+        with torch.autocast(device, torch.bfloat16):
+            return forward(*inputs).float()
+
+    network.forward = forward_in_bf16
 
 
 def measure(model, args, step, flops):

@@ -135,6 +135,15 @@ def initialise(network):
             nn.init.normal_(module.weight, 0.0, 0.02)
 
 
+def build_initialised(p: dict, layout: torch.memory_format) -> tuple[nn.Module, nn.Module]:
+    """The two networks, ready to train."""
+    generator, discriminator = build(p)
+    if p["generator"] != "style":
+        initialise(generator)
+    initialise(discriminator)
+    return generator.to(memory_format=layout), discriminator.to(memory_format=layout)
+
+
 def options(parser):
     parser.add_argument("--layout", choices=["channels_last", "contiguous"], default="channels_last",
                         help="memory format of images and weights")
@@ -142,13 +151,8 @@ def options(parser):
 
 def main():
     args, p = common.parse(__doc__, DEFAULTS, options)
-    generator, discriminator = build(p)
-    if p["generator"] != "style":
-        initialise(generator)
-    initialise(discriminator)
     layout = torch.channels_last if args.layout == "channels_last" else torch.contiguous_format
-    generator.to(memory_format=layout)
-    discriminator.to(memory_format=layout)
+    generator, discriminator = build_initialised(p, layout)
     common.cast(generator, p["precision"])
     common.cast(discriminator, p["precision"])
     training = Training(p, generator, discriminator, common.adam)

@@ -25,6 +25,11 @@ def complete(p):
     return p
 
 
+def build(p: dict) -> ViT:
+    """The model with fused attention, which does the same work as swath's."""
+    return ViT(complete(p), fused=True, all_tokens=False)
+
+
 def flops(p, all_tokens):
     """Operations of a step, counted as swath counts them: matrix products only, no gradient of the images."""
     b, t, e, m = p["batch_size"], tokens(p), p["embed_dim"], p["mlp_dim"]
