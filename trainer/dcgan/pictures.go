@@ -1,9 +1,12 @@
 package dcgan
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 
+	"swath/trainer"
+	"swath/trainer/checkpoint"
 	"swath/trainer/picture"
 )
 
@@ -17,15 +20,40 @@ const (
 	gap = 2 // pixels between the images of a grid
 )
 
-// pictureWriter writes the artifacts of a training run into a directory.
+// pictureWriter writes the artifacts of a training run into a directory. It encodes and saves them in the background, because that
+// takes as long as an epoch on a GPU. A picture is complete only after wait.
 type pictureWriter struct {
-	model *Model
-	dir   string
+	model   *Model
+	dir     string
+	pending []chan error // one for each picture since the last wait
+}
+
+// wait waits until all pictures are saved, and returns the first error. A nil writer has no pictures.
+func (p *pictureWriter) wait() (err error) {
+	if p == nil {
+		return nil
+	}
+	for _, saved := range p.pending {
+		err = cmp.Or(err, <-saved)
+	}
+	p.pending = nil
+	return err
+}
+
+// checkpointAfterPictures is checkpoint, once the pictures so far are saved: an attempt that resumes from it would not draw them again.
+func (r *run) checkpointAfterPictures(at trainer.Position) (*checkpoint.Checkpoint, error) {
+	if err := r.pictures.wait(); err != nil {
+		return nil, err
+	}
+	return r.checkpoint(at)
 }
 
 // writeSamples writes samples-epoch-NNN.png. The latents are the same in every epoch.
 func (p *pictureWriter) writeSamples(epoch int) error {
-	return p.model.WriteSamples(filepath.Join(p.dir, fmt.Sprintf("samples-epoch-%03d.png", epoch)), p.model.Config.Seed)
+	if err := p.wait(); err != nil { // so that pictures do not pile up, and an error ends the training early
+		return err
+	}
+	return p.writeSampleGrid(filepath.Join(p.dir, fmt.Sprintf("samples-epoch-%03d.png", epoch)), p.model.Config.Seed)
 }
 
 // writeInterpolations writes pictures of interpolations, with a row for each of some pairs of latents z1 and z2:
@@ -48,14 +76,14 @@ func (p *pictureWriter) writeInterpolations() error {
 		mix  interpolator
 	}{{"linear", lerp}, {"spherical", slerp}} {
 		z := interpolate(ends, m.Config.LatentDim, s.mix)
-		if err := m.writeGridOfLatents(filepath.Join(p.dir, "interpolation-z-"+s.name+".png"), z, stripSteps); err != nil {
+		if err := p.writeGridOfLatents(filepath.Join(p.dir, "interpolation-z-"+s.name+".png"), z, stripSteps); err != nil {
 			return err
 		}
 		if !m.Config.hasMapping() {
 			continue
 		}
 		w := interpolate(endsW, m.MappedLatentDim(), s.mix)
-		if err := m.writeGrid(filepath.Join(p.dir, "interpolation-w-"+s.name+".png"), w, stripSteps); err != nil {
+		if err := p.writeGrid(filepath.Join(p.dir, "interpolation-w-"+s.name+".png"), w, stripSteps); err != nil {
 			return err
 		}
 	}
@@ -64,14 +92,21 @@ func (p *pictureWriter) writeInterpolations() error {
 
 // WriteSamples writes a grid of generated images as a PNG. Its latents depend only on the seed and latent_dim.
 func (m *Model) WriteSamples(path string, seed uint64) error {
-	z := make([]float32, sampleRows*sampleColumns*m.Config.LatentDim)
+	p := pictureWriter{model: m}
+	return cmp.Or(p.writeSampleGrid(path, seed), p.wait())
+}
+
+func (p *pictureWriter) writeSampleGrid(path string, seed uint64) error {
+	z := make([]float32, sampleRows*sampleColumns*p.model.Config.LatentDim)
 	drawLatents(z, seed, purposeSamples)
-	return m.writeGridOfLatents(path, z, sampleColumns)
+	return p.writeGridOfLatents(path, z, sampleColumns)
 }
 
 // WriteInterpolation writes a PNG in which each row follows the straight line between two latents, which the seed chooses.
 func (m *Model) WriteInterpolation(path string, seed uint64) error {
-	return m.writeGridOfLatents(path, interpolate(m.drawInterpolationEnds(seed), m.Config.LatentDim, lerp), stripSteps)
+	p := pictureWriter{model: m}
+	z := interpolate(m.drawInterpolationEnds(seed), m.Config.LatentDim, lerp)
+	return cmp.Or(p.writeGridOfLatents(path, z, stripSteps), p.wait())
 }
 
 func (m *Model) drawInterpolationEnds(seed uint64) []float32 {
@@ -98,21 +133,28 @@ func interpolate(ends []float32, width int, mix interpolator) []float32 {
 }
 
 // writeGridOfLatents is writeGrid for rows of z.
-func (m *Model) writeGridOfLatents(path string, z []float32, columns int) error {
-	w, err := m.MapLatents(nil, z)
+func (p *pictureWriter) writeGridOfLatents(path string, z []float32, columns int) error {
+	w, err := p.model.MapLatents(nil, z)
 	if err != nil {
 		return err
 	}
-	return m.writeGrid(path, w, columns)
+	return p.writeGrid(path, w, columns)
 }
 
-// writeGrid generates an image from each row of w, and draws them on black with a number of columns.
-func (m *Model) writeGrid(path string, w []float32, columns int) error {
-	images, err := m.Synthesise(nil, w)
+// writeGrid generates an image from each row of w, and starts to save a picture of them.
+func (p *pictureWriter) writeGrid(path string, w []float32, columns int) error {
+	images, err := p.model.Synthesise(nil, w)
 	if err != nil {
 		return fmt.Errorf("drawing %s: %w", filepath.Base(path), err)
 	}
-	size := m.Config.ImageSize
+	saved := make(chan error, 1)
+	p.pending = append(p.pending, saved)
+	go func() { saved <- drawGrid(images, p.model.Config.ImageSize, columns).Save(path) }()
+	return nil
+}
+
+// drawGrid draws images on black with a number of columns.
+func drawGrid(images []float32, size, columns int) *picture.Canvas {
 	step, n := size+gap, size*size*channels
 	count := len(images) / n
 	width, height := columns*step+gap, (count+columns-1)/columns*step+gap
@@ -123,7 +165,7 @@ func (m *Model) writeGrid(path string, w []float32, columns int) error {
 		toPlanes(planes, images[i*n:(i+1)*n])
 		canvas.DrawImage(gap+i%columns*step, gap+i/columns*step, size, planes, channels, size, size)
 	}
-	return canvas.Save(path)
+	return canvas
 }
 
 // toPlanes converts an image from NHWC order in [-1, 1] to planes of bytes.

@@ -53,10 +53,10 @@ func Train(ctx context.Context, m *Model, d *data.Dataset, rec Recorder, o Optio
 		Report:   r.report,
 		Progress: rec.Progress,
 	}
-	if err := loop.EnableCheckpoints(o, identity(c, d), m.Params, r.restore, r.checkpoint); err != nil {
+	if err := loop.EnableCheckpoints(o, identity(c, d), m.Params, r.restore, r.checkpointAfterPictures); err != nil {
 		return err
 	}
-	return loop.Run(ctx)
+	return cmp.Or(loop.Run(ctx), r.pictures.wait())
 }
 
 // run is the state of a training between its steps.
