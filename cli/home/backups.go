@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"net"
-	"os"
 	"time"
 
 	"swath/coordinator/backup"
@@ -22,8 +22,8 @@ const DefaultBackupEvery = 10 * time.Minute
 
 // backUpPeriodically regularly adds a backup of the home to a directory, until ctx is done.
 func (s *Server) backUpPeriodically(ctx context.Context, dir string, every time.Duration, log *slog.Logger) {
-	snapshot := func(add func(name string, f *os.File) error) error {
-		return s.stores.Snapshot(func(name string, f *os.File) error {
+	snapshot := func(add func(name string, f fs.File) error) error {
+		return s.stores.Snapshot(func(name string, f fs.File) error {
 			if err := ctx.Err(); err != nil {
 				return err
 			}

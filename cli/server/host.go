@@ -4,6 +4,7 @@ import (
 	"swath/cli/app"
 	"swath/sweeps"
 	"swath/worker"
+	"swath/worker/upload"
 )
 
 // Host starts servers in this process.
@@ -17,6 +18,7 @@ type Host struct {
 	RestoreSource    string                // the backup of --restore; empty for none
 	Standalone       bool                  // see home.Options
 	runCoordinator   worker.RunCoordinator // nil unless the worker is in its coordinator's process
+	linker           upload.Linker         // likewise
 
 	CoordinatorID string                     // see worker.Config
 	DrainReason   func(sweeps.Worker) string // see coordinator.Config

@@ -30,7 +30,7 @@ func (h home) write(name string, data []byte) {
 	}
 }
 
-func (h home) snapshot(add func(string, *os.File) error) error {
+func (h home) snapshot(add func(string, fs.File) error) error {
 	entries, err := os.ReadDir(h.dir)
 	for _, e := range entries {
 		f, openErr := os.Open(filepath.Join(h.dir, e.Name()))

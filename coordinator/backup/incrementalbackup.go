@@ -78,7 +78,7 @@ func WriteIncremental(dir string, by Writer, snapshot Snapshot, now time.Time) (
 	c := &chunker{dir: filepath.Join(dir, "chunks")}
 	out := tar.NewWriter(c)
 	builder := &manifestBuilder{chunker: c, text: bytes.NewBufferString(manifestHeader)}
-	err = snapshot(func(name string, f *os.File) error {
+	err = snapshot(func(name string, f fs.File) error {
 		h, modified, err := writeTarHeader(out, name, f)
 		if err != nil {
 			return err

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -78,7 +79,7 @@ func TestDamagedBackupIsNotRestored(t *testing.T) {
 
 func TestFailedBackupLeavesTheLastOneIntact(t *testing.T) {
 	h, dir := smallBackup(t, Writer{})
-	failing := func(func(string, *os.File) error) error { return io.ErrUnexpectedEOF }
+	failing := func(func(string, fs.File) error) error { return io.ErrUnexpectedEOF }
 	if _, err := WriteIncremental(dir, Writer{}, failing, firstBackup.Add(time.Hour)); !errors.Is(err, sweeps.ErrStorage) {
 		t.Errorf("got %v, want a storage error", err)
 	}
@@ -87,7 +88,7 @@ func TestFailedBackupLeavesTheLastOneIntact(t *testing.T) {
 
 func TestOnlyOneBackupIsWrittenAtATime(t *testing.T) {
 	h, dir := smallBackup(t, Writer{})
-	_, err := WriteIncremental(dir, Writer{}, func(add func(string, *os.File) error) error {
+	_, err := WriteIncremental(dir, Writer{}, func(add func(string, fs.File) error) error {
 		if _, err := WriteIncremental(dir, Writer{}, h.snapshot, firstBackup.Add(2*time.Hour)); err == nil {
 			t.Error("a concurrent backup was written")
 		}

@@ -28,7 +28,7 @@ const upDir = "up"
 // Snapshot calls add for each file of the home that belongs into a backup, as they were at one moment, while the home is in
 // use. It first copies the two databases on the home's own disk, so that a slow add does not block commits. state.db comes
 // last, so that a backup that was cut short lacks it.
-func (s *Stores) Snapshot(add func(name string, f *os.File) error) error {
+func (s *Stores) Snapshot(add func(name string, f fs.File) error) error {
 	state, metrics := s.stateFile(), s.metricsFile()
 	var copies [2]*os.File // of state.db and metrics.db
 	defer func() {
@@ -151,7 +151,7 @@ func (a attemptCounts) includesLog(path string) bool {
 }
 
 // backUpDir adds the wanted files of a directory of the home. It skips files that are deleted meanwhile.
-func backUpDir(add func(name string, f *os.File) error, home, dir string, wanted func(path string) bool) error {
+func backUpDir(add func(name string, f fs.File) error, home, dir string, wanted func(path string) bool) error {
 	return filepath.WalkDir(filepath.Join(home, dir), func(path string, d fs.DirEntry, err error) error {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
@@ -160,10 +160,12 @@ func backUpDir(add func(name string, f *os.File) error, home, dir string, wanted
 			return storageError("read", path, err)
 		}
 		name, err := filepath.Rel(home, path)
-		if err != nil || !d.Type().IsRegular() || !wanted(name) {
+		isLinkedBlob := d.IsDir() && filepath.Dir(name) == "checkpoints" // it is added as one file, and its segments are not wanted
+		hasContent := d.Type().IsRegular() || isLinkedBlob
+		if err != nil || !hasContent || !wanted(name) {
 			return err
 		}
-		f, err := os.Open(path)
+		f, err := openAsFile(path)
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}

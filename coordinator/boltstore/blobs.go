@@ -20,7 +20,7 @@ import (
 )
 
 // blobStore is the files.BlobStore in plain files: checkpoints/DIGEST. The name of a file
-// that has not arrived completely ends in partSuffix.
+// that has not arrived completely ends in partSuffix. See linkedblobs.go for the blobs that are directories.
 type blobStore struct {
 	root      string
 	readOnly  bool
@@ -47,7 +47,7 @@ func (c *blobStore) Stat(digest string) (size int64, complete bool, err error) {
 		return 0, false, err
 	}
 	for _, file := range []string{path, path + partSuffix} {
-		info, err := os.Stat(file)
+		info, err := statBlob(file)
 		switch {
 		case err == nil:
 			return info.Size(), file == path, nil
@@ -166,20 +166,14 @@ func (c *blobStore) Read(digest string, offset int64, limit int) ([]byte, error)
 	if offset < 0 {
 		return nil, fmt.Errorf("%w: file %.12s: negative offset %d", sweeps.ErrInvalid, digest, offset)
 	}
-	f, err := os.Open(path)
+	data, err := readBlob(path, offset, limit)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%w: file %.12s is not kept", sweeps.ErrNotFound, digest)
 	}
 	if err != nil {
 		return nil, storageError("read", path, err)
 	}
-	defer func() { _ = f.Close() }() // it was only read
-	data := make([]byte, limit)
-	n, err := f.ReadAt(data, offset)
-	if err != nil && !errors.Is(err, io.EOF) {
-		return nil, storageError("read", path, err)
-	}
-	return data[:n], nil
+	return data, nil
 }
 
 // Remove implements files.BlobStore.
@@ -189,6 +183,9 @@ func (c *blobStore) Remove(digest string) error {
 		return err
 	}
 	_ = c.takeOpenPartFile(path + partSuffix).close() // its content is not needed
+	if err := removeLinkedBlob(path); err != nil {
+		return storageError("remove", path, err)
+	}
 	for _, file := range []string{path, path + partSuffix} {
 		if err := os.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return storageError("remove", file, err)
@@ -208,20 +205,25 @@ func (c *blobStore) List() (map[string]int64, error) {
 	}
 	sizes := map[string]int64{}
 	for _, e := range entries {
-		info, err := e.Info()
-		if err != nil {
-			continue // removed meanwhile
-		}
-		name, isPartial := strings.CutSuffix(e.Name(), partSuffix)
+		path := filepath.Join(c.root, e.Name())
+		digest := strings.TrimSuffix(strings.TrimSuffix(e.Name(), partSuffix), tempDirSuffix)
 		switch {
-		case !digestPattern.MatchString(name): // not a blob, such as the directory of references
-		case !isPartial:
-			sizes[name] = info.Size()
-		case !c.readOnly && time.Since(info.ModTime()) > 24*time.Hour: // an abandoned upload
-			_ = os.Remove(filepath.Join(c.root, e.Name())) // if this fails, a later List tries again
+		case !digestPattern.MatchString(digest): // not a blob, such as the directory of references
+		case digest == e.Name():
+			if info, err := statBlob(path); err == nil { // else it was removed meanwhile
+				sizes[digest] = info.Size()
+			}
+		case !c.readOnly && isAbandoned(e):
+			_ = os.RemoveAll(path) // if this fails, a later List tries again
 		}
 	}
 	return sizes, nil
+}
+
+// isAbandoned reports whether nobody has added to an incomplete blob for a day.
+func isAbandoned(e fs.DirEntry) bool {
+	info, err := e.Info()
+	return err == nil && time.Since(info.ModTime()) > 24*time.Hour
 }
 
 // DiskSpace implements files.BlobStore.

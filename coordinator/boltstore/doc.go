@@ -12,7 +12,8 @@
 //   - logs/SWEEP/INDEX/ATTEMPT/{stdout,stderr} is an attempt's output. Neighboring trials that print little share the file
 //     logs/SWEEP/short-INDEX (shortlogs.go).
 //   - checkpoints/DIGEST is a checkpoint, a copy of a program's directory or a chunk of data, named by the SHA-256 of its
-//     content. It is removed when no record refers to it.
+//     content. It is removed when no record refers to it. A large checkpoint of a local run is a directory of
+//     segments, some of which are hard links (linkedblobs.go).
 //
 // Artifacts are plain files as well. In keys, a four-byte number, assigned in order of arrival, replaces a sweep's ID. state.go
 // and metrics.go list the buckets. The encoding of each record is described next to the functions that encode it.

@@ -4,6 +4,7 @@ import (
 	"archive/tar"
 	"errors"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"testing"
@@ -38,7 +39,7 @@ func TestCrashWhileASweepComesBack(t *testing.T) {
 	}
 	defer func() { _ = archive.Close() }() // or closed already
 	out := tar.NewWriter(archive)
-	err = s.Snapshot(func(name string, f *os.File) error {
+	err = s.Snapshot(func(name string, f fs.File) error {
 		info, err := f.Stat()
 		if err == nil {
 			err = out.WriteHeader(&tar.Header{Name: filepath.ToSlash(name), Size: info.Size()})

@@ -238,7 +238,7 @@ func (g *shortLogFile) read(key streamKey, offset int64, limit int) ([]byte, err
 }
 
 // backUpShortLogs adds the files with short output to a backup, without the output of attempts that the backup does not know.
-func backUpShortLogs(add func(name string, f *os.File) error, home string, known attemptCounts) error {
+func backUpShortLogs(add func(name string, f fs.File) error, home string, known attemptCounts) error {
 	list, err := fileio.Glob(home, "logs", "*", shortLogPrefix+"*")
 	for _, path := range list {
 		content, e := os.ReadFile(path)
@@ -268,7 +268,7 @@ func backUpShortLogs(add func(name string, f *os.File) error, home string, known
 }
 
 // backUpContent adds a file that has a content to a backup.
-func backUpContent(add func(name string, f *os.File) error, home, name string, content []byte) error {
+func backUpContent(add func(name string, f fs.File) error, home, name string, content []byte) error {
 	f, err := os.CreateTemp(home, "backup-*.tmp")
 	if err != nil {
 		return storageError("write", filepath.Join(home, "backup-*.tmp"), err)

@@ -86,7 +86,7 @@ func TestBackupOfShortOutput(t *testing.T) {
 		}
 	}
 	restored := t.TempDir()
-	err := s.Snapshot(func(name string, f *os.File) error {
+	err := s.Snapshot(func(name string, f fs.File) error {
 		var content bytes.Buffer
 		_, err := io.Copy(&content, f)
 		path := filepath.Join(restored, name)

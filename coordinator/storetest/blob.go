@@ -6,11 +6,13 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"sync"
 	"testing"
 
 	"swath/coordinator/files"
+	"swath/internal/fileio"
 	"swath/sweeps"
 )
 
@@ -138,6 +140,11 @@ func (m *MemBlobs) Complete(digest string) error {
 	}
 	m.files[digest] = content
 	return nil
+}
+
+// Link implements files.BlobStore.
+func (m *MemBlobs) Link(string, *io.SectionReader, []fileio.Extent) error {
+	return errors.ErrUnsupported
 }
 
 // Read implements files.BlobStore.

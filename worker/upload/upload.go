@@ -44,6 +44,7 @@ type Config struct {
 	Name               string           // the worker's, which is recorded with artifacts
 	Home               string           // the worker's home directory, which the coordinator may share
 	Transfer           Transfer         // nil to leave checkpoints where they are
+	Linker             Linker           // nil to copy all checkpoints
 	ArtifactTransfer   ArtifactTransfer // nil to leave artifacts where they are
 	SharedTransfer     SharedTransfer   // nil to upload all checkpoints
 	SharedDir          string           // the shared checkpoint directory; empty for the one that the coordinator names, if any
