@@ -82,7 +82,7 @@ func (at *Attempt) sendBestEpoch(ctx context.Context, dir string, best protocol.
 	if err != nil {
 		return err
 	}
-	model := &snapshot{bundle: files, ckpt: sweeps.Checkpoint{Step: best.Step, Value: best.Value, Size: files.Size()}}
+	model := &snapshot{bundle: files, links: at.linkableFiles(files), ckpt: sweeps.Checkpoint{Step: best.Step, Value: best.Value, Size: files.Size()}}
 	defer model.removeCopy()
 	refused, err := at.uploader.send(ctx, at.Ref, model)
 	if refused != "" {
