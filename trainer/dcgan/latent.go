@@ -4,7 +4,6 @@ import (
 	"math"
 
 	"swath/trainer/nn"
-	"swath/trainer/nn/kernel"
 )
 
 // The purposes of latents. They keep the random numbers of different purposes
@@ -16,20 +15,11 @@ const (
 	purposeQuality
 )
 
-// latentsPerPart is how many numbers one thread draws at a time.
-const latentsPerPart = 1024
-
 // drawLatents fills dst with normally distributed numbers. They are a function of the
 // seed and the coordinates, so a resumed training draws the same numbers as an
 // uninterrupted one.
 func drawLatents(dst []float32, seed uint64, coordinates ...uint64) {
-	kernel.Parallel(len(dst), latentsPerPart, func(lo, hi int) {
-		r := nn.NewRand(seed, coordinates...)
-		r.SkipNormals(lo)
-		for i := lo; i < hi; i++ {
-			dst[i] = float32(r.Normal())
-		}
-	})
+	nn.Normal(1)(dst, nn.NewRand(seed, coordinates...))
 }
 
 // lerp sets dst to a·x + (1-a)·y, a point on the straight line from y (a = 0) to x (a =

@@ -1,6 +1,9 @@
 package device
 
-import "swath/trainer/device/wire"
+import (
+	"swath/trainer/device/wire"
+	"swath/trainer/nn/kernel"
+)
 
 // A section holds a batch of the library's models with room to spare. Larger slices are copied in parts.
 const (
@@ -22,7 +25,7 @@ type pendingRead struct{ to, from []byte }
 
 // write copies bytes into a buffer.
 func (h *helper) write(id int, bytes []byte) error {
-	return h.transferInParts(wire.Write, id, bytes, func(shared, part []byte) { copy(shared, part) })
+	return h.transferInParts(wire.Write, id, bytes, func(shared, part []byte) { copyInParallel(shared, part) })
 }
 
 // read copies a buffer into bytes. The copy is complete only after the next mark was awaited.
@@ -73,9 +76,15 @@ func (h *helper) await(mark int) error {
 			return err
 		}
 		for _, r := range h.reads[section] {
-			copy(r.to, r.from)
+			copyInParallel(r.to, r.from)
 		}
 		h.reads[section] = nil
 	}
 	return nil
+}
+
+// copyInParallel copies on several cores, because one takes as long for a batch of images as a large GPU for its step.
+func copyInParallel(to, from []byte) {
+	const grain = 512 << 10
+	kernel.Parallel(len(from), grain, func(lo, hi int) { copy(to[lo:hi], from[lo:hi]) })
 }

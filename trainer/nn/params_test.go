@@ -14,7 +14,7 @@ func TestParallelInitDrawsTheSerialSequence(t *testing.T) {
 		"normal":  {Normal(0.02), func(r *Rand) float64 { return 0.02 * r.Normal() }},
 		"uniform": {XavierUniform(3, 7), func(r *Rand) float64 { return limit * (2*r.Uniform() - 1) }},
 	} {
-		w := make([]float32, 2*fillGrain+17)
+		w := make([]float32, 3*fillShares*minFillGrain+17)
 		parallel, serial := NewRand(5), NewRand(5)
 		c.init(w, parallel)
 		for i, got := range w {

@@ -66,12 +66,16 @@ func (r *Rand) Normal() float64 {
 // Intn returns an integer in [0, n).
 func (r *Rand) Intn(n int) int { return int(r.Uniform() * float64(n)) }
 
-// fillGrain is how many elements a core fills at a time: 2 MB, so that two cores rarely wait for the same huge page.
-const fillGrain = 1 << 19
+// A core fills a share of the elements at a time, but at least minFillGrain. The shares of a large weight are so long that two cores
+// rarely wait for the same huge page.
+const (
+	fillShares   = 64
+	minFillGrain = 1024
+)
 
 // fillInParallel has the effect of fill(w, r) on both w and r, but uses all cores. fill must take exactly draws words for each element.
 func (r *Rand) fillInParallel(w []float32, draws int, fill Init) {
 	after := func(elements int) *Rand { return &Rand{state: r.state + uint64(elements*draws)*goldenGamma} }
-	kernel.Parallel(len(w), fillGrain, func(lo, hi int) { fill(w[lo:hi], after(lo)) })
+	kernel.Parallel(len(w), max(len(w)/fillShares, minFillGrain), func(lo, hi int) { fill(w[lo:hi], after(lo)) })
 	*r = *after(len(w))
 }

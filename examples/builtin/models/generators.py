@@ -149,7 +149,7 @@ class StyleLayer(nn.Module):
 
     def forward(self, x: Tensor, w: Tensor, noise: Tensor | None) -> Tensor:
         if noise is None:
-            noise = torch.randn(x.shape[0], 1, *x.shape[2:], dtype=x.dtype)
+            noise = torch.randn(x.shape[0], 1, *x.shape[2:], dtype=x.dtype, device=x.device)
         x = x + self.strength[:, None, None] * noise + self.bias[:, None, None]
         x = F.instance_norm(F.leaky_relu(x, LEAK, inplace=True), eps=1e-8)
         scale, shift = self.style(w)[:, :, None, None].chunk(2, 1)
