@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"time"
 
 	"swath/trainer/checkpoint"
 	"swath/trainer/device"
@@ -49,6 +50,7 @@ const EnvStandIn = "SWATH_GPU_STANDIN"
 // OpenDevice makes the training compute on the device that the parameter device asks for, with products in the parameter
 // precision. The caller calls CloseDevice at the end. If a requested GPU cannot be used, or computes the miniature of its model
 // wrongly, OpenDevice fails. An optional GPU is replaced by the CPU, with a report: a silent fallback would only show as a slow run.
+// A full GPU is never replaced: the error wraps [device.ErrOutOfMemory].
 func (o *Options) OpenDevice(choice, precision string, miniature NewMiniature) error {
 	api := assignedGPUAPI()
 	isOptional := choice == deviceAuto && os.Getenv(protocol.EnvGPUOptional) != ""
@@ -65,6 +67,9 @@ func (o *Options) OpenDevice(choice, precision string, miniature NewMiniature) e
 	if err == nil || errors.Is(err, protocol.ErrSpec) {
 		return err
 	}
+	if errors.Is(err, device.ErrOutOfMemory) {
+		return fmt.Errorf("the GPU is full: %w", err)
+	}
 	if !isOptional {
 		return fmt.Errorf("%w; hint: run `swath doctor` on that machine, or train with device: cpu", err)
 	}
@@ -74,6 +79,30 @@ func (o *Options) OpenDevice(choice, precision string, miniature NewMiniature) e
 		return err
 	}
 	return setPrecision(precision, nil)
+}
+
+// A trial looks for room on a full GPU every roomPoll, at most maxRoomPolls times: for five minutes.
+const (
+	roomPoll     = 3 * time.Second
+	maxRoomPolls = 100
+)
+
+// waitForRoom repeats a call of OpenDevice while the GPU is full. Opening needs little memory, so other programs must hold it.
+func (o *Options) waitForRoom(ctx context.Context, open func() error) error {
+	for polls := 0; ; polls++ {
+		err := open()
+		if !errors.Is(err, device.ErrOutOfMemory) || polls == maxRoomPolls {
+			return err
+		}
+		if polls == 0 {
+			o.Log.Warn("waiting for free GPU memory", "reason", err, "limit", maxRoomPolls*roomPoll)
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(roomPoll):
+		}
+	}
 }
 
 // openCheckedGPU sets o.Device to the trial's GPU if that passes the self-check.
@@ -88,7 +117,7 @@ func (o *Options) openCheckedGPU(api, precision string, miniature NewMiniature) 
 	}
 	if err != nil {
 		o.CloseDevice()
-		if errors.Is(err, protocol.ErrSpec) {
+		if errors.Is(err, protocol.ErrSpec) || errors.Is(err, device.ErrOutOfMemory) {
 			return err
 		}
 		return fmt.Errorf("the GPU %s failed its self-check: %w", gpu.Name, err)

@@ -53,7 +53,10 @@ func (s Steps[C, M]) BuildTrainer(t Trainer) Trainer {
 			return err
 		}
 		options.LogDataset(d)
-		if err := options.OpenDevice(values.String("device"), values.String("precision"), config.Miniature); err != nil {
+		open := func() error {
+			return options.OpenDevice(values.String("device"), values.String("precision"), config.Miniature)
+		}
+		if err := options.waitForRoom(ctx, open); err != nil {
 			return err
 		}
 		defer options.CloseDevice()

@@ -10,7 +10,6 @@ import (
 
 	"swath/internal/testutil"
 	"swath/test/harness"
-	"swath/trainer/device/devicetest"
 )
 
 const (
@@ -85,10 +84,7 @@ func TestAFallbackIsReportedWhileTheTrialRuns(t *testing.T) {
 
 // The step gpu runs this test.
 func TestAChangeBetweenEmulatedGPUsAndTheCPUIsReported(t *testing.T) {
-	t.Setenv(devicetest.Required, deviceTests)
-	devicetest.UseCUDAEmulator(t, harness.InCheckout("trainer/device"))
-	standInGPUs(t)
-	t.Setenv("SWATH_HOME", t.TempDir())
+	useEmulatedGPUs(t)
 	harness.RunInProcess(t, "run", harness.WriteTempFile(t, "a.yaml", oneStepViT)).Want(t, 0)
 	harness.RunInProcess(t, "logs", "tiny/0").WantStderr(t, "training on a GPU")
 

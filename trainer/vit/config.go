@@ -52,7 +52,7 @@ func Params() []trainer.Param {
 		{Name: "seed", Default: 0, Min: -(1 << 53), Max: 1 << 53, Help: "random seed of initial weights, order of images, augmentation and dropout; the subset of images does not depend on it"},
 		{Name: "probe_layers", Default: false, Help: "also report test_accuracy_layer_k for each encoder layer k: the model's head classifies the class token after this layer"},
 		{Name: "report_every", Default: 50, Max: 1 << 31, Help: "steps between reports of the metric loss, which is a mean since the previous report; its step counts optimizer steps; 0: no reports"},
-		{Name: "checkpoint_every", Default: 0, Max: 1 << 31, Help: "steps between checkpoints within an epoch; 0: only after each epoch"},
+		{Name: "checkpoint_every", Default: 0, Max: 1 << 31, Help: "steps between checkpoints within an epoch; 0: only after epochs, as long as saving takes at most a tenth of the time"},
 		{Name: "threads", Default: 0, Max: 4096, Help: "number of CPU threads; 0: the trial's share of the CPUs. Results do not depend on it"},
 		trainer.DeviceParam(),
 		trainer.PrecisionParam(),

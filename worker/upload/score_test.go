@@ -159,3 +159,16 @@ func TestABuiltinTrainersSaveWithinAnEpochHasNoScore(t *testing.T) {
 		}
 	}
 }
+
+func TestASaveAfterASkippedCheckpointHasNoScore(t *testing.T) {
+	f := newFixture(t)
+	f.task.Trainer = "vit"
+	at := f.attempt(0, 1)
+	at.Begin()
+	f.write(at.CheckpointDir, "model", "weights")
+	f.report(at, `{"step":1,"loss":0.5}`)
+	f.report(at, `{"checkpoint":"model","step":101,"_unscored":true}`)
+	if f.uploadDue(at); fmt.Sprint(f.lastCheckpoint().Value) != "NaN" {
+		t.Errorf("uploaded %+v", f.lastCheckpoint())
+	}
+}
