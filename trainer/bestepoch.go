@@ -47,7 +47,8 @@ func (b *bestEpoch) endEpoch() (isBest bool) {
 	if b.request.Goal == "maximize" {
 		improves = latest > b.value
 	}
-	if isBest = improves || math.IsNaN(b.value); isBest {
+	isBest = improves || math.IsNaN(b.value)
+	if isBest {
 		b.value, b.keptStep = latest, 0
 	}
 	return isBest

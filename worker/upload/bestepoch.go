@@ -67,7 +67,8 @@ func (at *Attempt) uploadBestEpoch(ctx context.Context) (done bool) {
 	case ctx.Err() != nil, errors.Is(err, sweeps.ErrUnavailable):
 		return false
 	case err != nil:
-		if s.bestEpoch.failures++; s.bestEpoch.failures < MaxTries {
+		s.bestEpoch.failures++
+		if s.bestEpoch.failures < MaxTries {
 			return false
 		}
 		at.Log.Warn("cannot upload the model of the best epoch", "step", best.Step, "err", err)
