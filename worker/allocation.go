@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"swath/sweeps"
-	"swath/worker/exec"
 )
 
 // The machine may be lent for a limited time, as by a cluster. Then no trial should begin that cannot end before: its
@@ -65,7 +64,7 @@ const warningLead = 2*time.Minute + 10*time.Second
 // attributeToTimeLimit names the end of the allocation if that has preempted the attempt.
 func (at *attempt) attributeToTimeLimit(out sweeps.Outcome, now time.Time) sweeps.Outcome {
 	cfg := at.agent.cfg
-	lead := cmp.Or(at.task.Grace, cfg.Grace, exec.DefaultGrace) + warningLead
+	lead := graceOf(at.task, cfg.Grace) + warningLead
 	if out.Class != sweeps.ClassPreempted || cfg.AllocationEnd.IsZero() || cfg.RunCoordinator != nil || cfg.AllocationEnd.Sub(now) > lead {
 		return out
 	}

@@ -14,7 +14,8 @@ func TestBuiltinTrainersHaveALongerDefaultGrace(t *testing.T) {
 		worker, want time.Duration
 	}{
 		{sweeps.Task{}, 0, exec.DefaultGrace},
-		{sweeps.Task{Trainer: "vit"}, exec.DefaultGrace, builtinGrace},
+		{sweeps.Task{Trainer: "vit"}, 0, builtinGrace},
+		{sweeps.Task{Trainer: "vit"}, exec.DefaultGrace, exec.DefaultGrace},
 		{sweeps.Task{Trainer: "vit"}, time.Second, time.Second},
 		{sweeps.Task{Trainer: "vit", Grace: time.Hour}, 0, time.Hour},
 	} {

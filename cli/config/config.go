@@ -46,6 +46,7 @@ type Config struct {
 	WorkDirChosen bool     // it is not just the current directory
 	Lease         time.Duration
 	Grace         time.Duration
+	GraceGiven    bool          // it is not just the default
 	DiskReserve   diskReserve   // of the home's disk
 	DiskWait      time.Duration // how long a run waits for room on a full disk
 	Verbose       bool
@@ -198,6 +199,7 @@ func Read(flags *pflag.FlagSet) (Config, error) {
 	}
 	cfg.Warnings = r.warnings
 	cfg.SlotsGiven = r.isSet("slots")
+	cfg.GraceGiven = r.isSet("grace")
 	return cfg.withDefaults(flags)
 }
 

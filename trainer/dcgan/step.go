@@ -28,7 +28,7 @@ func (m *Model) RealBatch() []float32 { return m.discriminator.input() }
 // first tensor that was not finite.
 func (m *Model) Step() (Result, error) { return m.startStep(func() error { return nil })() }
 
-// startStep starts [Model.Step] on the real images that fill writes. A device computes it while the caller goes on, and the next
+// startStep starts [Model.Step] on the real images that fill writes. A device computes it while the caller continues, and the next
 // step may start before wait is called. After a divergence, no later step on a device updates the weights.
 func (m *Model) startStep(fill func() error) (wait func() (Result, error)) {
 	step := m.clock.Step + 1

@@ -170,7 +170,7 @@ type Result struct {
 // error then wraps protocol.ErrDiverged and names the first tensor that was not finite.
 func (m *Model) Step() (Result, error) { return m.startStep(keepBatch)() }
 
-// startStep starts [Model.Step] on the batch that fill writes. A device computes it while the caller goes on, and the next step may
+// startStep starts [Model.Step] on the batch that fill writes. A device computes it while the caller continues, and the next step may
 // start before wait is called. After a divergence, no later step on a device updates the weights.
 func (m *Model) startStep(fill func() error) (wait func() (Result, error)) {
 	m.clock.Step++
