@@ -9,6 +9,7 @@ import (
 	"swath/internal/fileio"
 	"swath/trainer/checkpoint"
 	"swath/trainer/nn"
+	"swath/trainer/nn/kernel"
 	"swath/trainer/protocol"
 )
 
@@ -17,9 +18,9 @@ type bestEpoch struct {
 	request *protocol.BestEpochRequest // nil: no epoch is ever the best
 	weights *nn.Params
 
-	latest, value float64 // of the objective, in the current and the best epoch; NaN for none
-	kept          *nn.WeightCopy
-	keptStep      int64 // 0 if kept is not the best epoch, or was written
+	latest, value float64     // of the objective, in the current and the best epoch; NaN for none
+	kept          [][]float32 // in the CPU's memory, because the model may leave no room on its GPU
+	keptStep      int64       // 0 if kept is not the best epoch, or was written
 }
 
 func newBestEpoch(request *protocol.BestEpochRequest, weights *nn.Params) bestEpoch {
@@ -56,31 +57,29 @@ func (b *bestEpoch) endEpoch() (isBest bool) {
 
 // keep copies the current weights, which are those of the best epoch.
 func (b *bestEpoch) keep(step int64) error {
-	if b.kept == nil {
-		b.kept = b.weights.NewCopy()
-	}
-	b.keptStep = step
-	if err := b.kept.Update(); err != nil {
+	if err := b.weights.Download(); err != nil {
 		return fmt.Errorf("keeping the weights of the best epoch: %w", err)
 	}
+	weights := b.weights.All()
+	if b.kept == nil {
+		b.kept = make([][]float32, len(weights))
+	}
+	kernel.Parallel(len(weights), 1, func(i, _ int) { b.kept[i] = append(b.kept[i][:0], weights[i].Data()...) })
+	b.keptStep = step
 	return nil
 }
 
-// writeIfBefore writes the kept weights if they are older than a checkpoint that was just saved. Their score is written last and names
+// writeIfBefore writes the kept weights if they are older than the current state. Their score is written last and names
 // their file, so a kill cannot pair it with other weights.
-func (b *bestEpoch) writeIfBefore(saved *checkpoint.Checkpoint) error {
-	if b.keptStep == 0 || b.keptStep >= saved.Step {
+func (b *bestEpoch) writeIfBefore(current *checkpoint.Checkpoint, identity checkpoint.Identity) error {
+	if b.keptStep == 0 || b.keptStep >= current.Step {
 		return nil
 	}
-	values, err := b.kept.Values()
-	if err != nil {
-		return fmt.Errorf("reading the weights of the best epoch: %w", err)
-	}
-	c := &checkpoint.Checkpoint{Step: b.keptStep, Dataset: saved.Dataset}
+	c := &checkpoint.Checkpoint{Step: b.keptStep, Dataset: current.Dataset}
 	for i, p := range b.weights.All() {
-		c.Tensors = append(c.Tensors, checkpoint.Tensor{Name: p.Name, Shape: p.Shape(), Data: values[i]})
+		c.Tensors = append(c.Tensors, checkpoint.Tensor{Name: p.Name, Shape: p.Shape(), Data: b.kept[i]})
 	}
-	dir := checkpoint.Dir{Path: b.request.Dir, Identity: saved.Identity}
+	dir := checkpoint.Dir{Path: b.request.Dir, Identity: identity}
 	if err := os.MkdirAll(dir.Path, 0o755); err != nil {
 		return err
 	}

@@ -51,6 +51,8 @@ type Loop struct {
 	// SkipCheckpoint decides whether the checkpoint after an epoch is left out. It is not called for the last epoch, nor if
 	// CheckpointEvery is set. Nil: none is left out.
 	SkipCheckpoint func(at Position) (skip bool, err error)
+	// Diverged saves what is still of use after a divergence. Nil: nothing is saved.
+	Diverged func(at Position) error
 }
 
 // Position is how far a training has come. The zero value is the beginning.
@@ -78,6 +80,9 @@ func (l *Loop) Run(ctx context.Context) error {
 	}
 	savedSteps := at.Steps(l.StepsPerEpoch)
 	err := l.run(ctx, &at, &savedSteps)
+	if errors.Is(err, protocol.ErrDiverged) && l.Diverged != nil {
+		return errors.Join(err, l.Diverged(at))
+	}
 	if ctx.Err() == nil || !errors.Is(err, ctx.Err()) {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"time"
 
 	"swath/trainer/checkpoint"
@@ -62,7 +63,13 @@ func (l *Loop) EnableCheckpoints(o Options, identity checkpoint.Identity, weight
 	if err != nil {
 		return err
 	}
-	if saved != nil {
+	// A diverged trial may be rerun from the weights of its best epoch, which lack the state to resume from. The coordinator keeps them.
+	if saved != nil && !saved.HasState() {
+		log.Info("the checkpoint has only weights, so training starts from the beginning", "step", saved.Step)
+		if err := os.Remove(filepath.Join(dir.Path, checkpoint.FileName(saved.Step))); err != nil {
+			return err
+		}
+	} else if saved != nil {
 		if l.From, err = restore(saved); err != nil {
 			return fmt.Errorf("resuming from the checkpoint of step %d in %s: %w", saved.Step, o.CheckpointDir, err)
 		}

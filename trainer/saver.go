@@ -19,7 +19,7 @@ const (
 )
 
 // saver writes the checkpoints of a loop, and skips those for which there is no time. Once it has skipped one, it keeps the weights of
-// the best epoch, and writes them after the next checkpoint.
+// the best epoch, and writes them with the next checkpoint, or after a divergence.
 type saver struct {
 	Options
 	dir      *checkpoint.Dir
@@ -49,7 +49,7 @@ func (s *saver) attachTo(l *Loop) {
 		return
 	}
 	s.expected, s.perEpoch = time.Duration(size)*assumedTimePerByte, l.StepsPerEpoch
-	l.SkipCheckpoint = s.skip
+	l.SkipCheckpoint, l.Diverged = s.skip, s.saveBestEpoch
 	report := l.Report
 	l.Report = func(step int64, metrics map[string]float64) error {
 		s.best.observe(metrics)
@@ -71,27 +71,41 @@ func (s *saver) skip(at Position) (skip bool, err error) {
 	return skip, err
 }
 
-// save writes a checkpoint. The best epoch follows it, because a trainer that is stopped may not have time for both.
+// save writes a checkpoint. The best epoch comes first, because an attempt that resumes from the checkpoint could not recover it.
 func (s *saver) save(at Position) error {
 	began := s.Now()
+	defer func() { s.spent += s.Now().Sub(began) }()
+	endsEpoch := at.Done == 0
+	if endsEpoch {
+		s.best.endEpoch() // skip is not called for the last epoch
+	}
 	c, err := s.describe(at)
 	if err != nil {
 		return err
 	}
+	describing := s.Now().Sub(began)
+	if err := s.best.writeIfBefore(c, s.dir.Identity); err != nil {
+		return err
+	}
+	writingBegan := s.Now()
 	if err := s.dir.Save(c); err != nil {
 		return err
 	}
-	s.expected = s.Now().Sub(began)
-	endsEpoch := at.Done == 0
-	if s.OnCheckpoint != nil {
-		if err := s.OnCheckpoint(checkpoint.FileName(c.Step), c.Step, endsEpoch); err != nil {
-			return err
-		}
+	s.expected = describing + s.Now().Sub(writingBegan)
+	if s.OnCheckpoint == nil {
+		return nil
 	}
-	if endsEpoch {
-		s.best.endEpoch() // skip is not called for the last epoch
+	return s.OnCheckpoint(checkpoint.FileName(c.Step), c.Step, endsEpoch)
+}
+
+// saveBestEpoch writes only the best epoch, for a training whose current state is of no use.
+func (s *saver) saveBestEpoch(at Position) error {
+	if s.best.keptStep == 0 {
+		return nil
 	}
-	err = s.best.writeIfBefore(c)
-	s.spent += s.Now().Sub(began)
-	return err
+	c, err := s.describe(at)
+	if err != nil {
+		return err
+	}
+	return s.best.writeIfBefore(c, s.dir.Identity)
 }

@@ -26,7 +26,7 @@ type timedTraining struct {
 	epochTime, saveTime time.Duration
 	goal                *string // nil: the best epoch is not needed
 	checkpointEvery     int
-	stopAt              string // "step N" or "evaluation N"
+	stopAt              string // "step N", "evaluation N", or "kill N" once that step is saved
 
 	now   time.Time
 	saves []string // the steps of the checkpoints, with a question mark for those without a score
@@ -65,6 +65,9 @@ func (r *timedTraining) run(t *testing.T) {
 	}
 	o := Options{CheckpointDir: t.TempDir(), Now: func() time.Time { return r.now }}
 	o.OnCheckpoint = func(_ string, step int64, hasScore bool) error {
+		if r.stopAt == fmt.Sprint("kill ", step) {
+			return context.Canceled
+		}
 		r.saves = append(r.saves, fmt.Sprint(step)+map[bool]string{false: "?"}[hasScore])
 		return nil
 	}
@@ -111,6 +114,7 @@ func TestWhichEpochsAreSaved(t *testing.T) {
 		"the last epoch is the best": {timedTraining{goal: &lowest}, "8", ""},
 		"a stop within an epoch":     {timedTraining{goal: &lowest, stopAt: "step 5"}, "5?", "2: 3"},
 		"a stop after an epoch":      {timedTraining{goal: &highest, stopAt: "step 6"}, "6", "4: 5"},
+		"a kill after a checkpoint":  {timedTraining{goal: &highest, stopAt: "kill 8"}, "", "4: 5"},
 		"a stop after the best one":  {timedTraining{goal: &highest, stopAt: "step 4"}, "4", ""},
 		"a stop in an evaluation":    {timedTraining{goal: &highest, stopAt: "evaluation 3"}, "6?", "4: 5"},
 		"the best one is saved late": {timedTraining{goal: &highest, epochTime: time.Second / 2, saveTime: time.Second}, "4 8", "4: 5"},

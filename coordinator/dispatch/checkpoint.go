@@ -130,6 +130,11 @@ func addToBestCheckpoints(sw *sweeps.Sweep, p Policy, c sweeps.KeptCheckpoint) {
 	}
 	best := slices.Clone(sw.Best)
 	if i := slices.IndexFunc(best, func(k sweeps.KeptCheckpoint) bool { return k.Index == c.Index }); i >= 0 {
+		if c.Value == best[i].Value && c.Step < best[i].Step { // a trial's result is its first best epoch, which may arrive late
+			best[i] = c
+			sw.Best = best
+			return
+		}
 		if !better(c.Value, best[i].Value) {
 			return
 		}

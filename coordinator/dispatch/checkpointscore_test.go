@@ -45,3 +45,16 @@ func TestOnlyAClearCheckpointGetsAScoreLater(t *testing.T) {
 		}
 	}
 }
+
+// A built-in trainer that is stopped early saves within an epoch, so the last score is not that of its weights.
+func TestAStoppedBuiltinTrainersCheckpointGetsNoScore(t *testing.T) {
+	for isBuiltin, want := range map[bool]string{false: "4", true: "NaN"} {
+		trial := &sweeps.Trial{State: sweeps.TrialFinished, Outcome: sweeps.Outcome{Class: sweeps.ClassStopped},
+			Metrics: map[string]sweeps.Summary{"loss": {Count: 2, Last: 4}}, Checkpoints: []sweeps.Checkpoint{{Value: math.NaN()}}}
+		sw := &sweep{Sweep: &sweeps.Sweep{}, policy: Policy{Objective: "loss", HasBuiltinTrainer: isBuiltin}}
+		New(DefaultConfig()).finalizeTrialRecord(sw, trial)
+		if got := fmt.Sprint(trial.Checkpoints[0].Value); got != want {
+			t.Errorf("with a built-in trainer: %v; the checkpoint has the score %s, want %s", isBuiltin, got, want)
+		}
+	}
+}

@@ -38,6 +38,9 @@ func (s *State) finalizeTrialRecord(sw *sweep, t *sweeps.Trial) {
 		withholdBestValues(t, p.Objective) // as in Optuna, such a trial is never the best
 		return
 	}
+	if p.HasBuiltinTrainer && t.Outcome.Class == sweeps.ClassStopped {
+		return // it has saved within an epoch, and those weights were never evaluated
+	}
 	// A script that saves its model and then reports its score leaves a checkpoint without a value.
 	if len(t.Checkpoints) > 0 && t.Checkpoints[0].Attempt == t.Attempt && math.IsNaN(t.Checkpoints[0].Value) && !t.Checkpoints[0].ValueAmbiguous &&
 		!t.Assigned.Before(p.ObjectiveSetAt) {

@@ -62,6 +62,24 @@ func TestTheBestEpochIsFetchedAlthoughItsCheckpointIsSkipped(t *testing.T) {
 	}
 }
 
+// The learning rate grows until the loss overflows, long after the first epoch, which is the best.
+func TestADivergedTrialKeepsItsBestEpoch(t *testing.T) {
+	t.Setenv("SWATH_HOME", t.TempDir())
+	t.Setenv("SWATH_GPUS", "none")
+	file := harness.WriteTempFile(t, "a.yaml", `name: s
+method: grid
+trainer: vit
+metric: {name: test_loss, goal: minimize}
+parameters: {dataset: {value: shapes}, train_images: {value: 100}, test_images: {value: 10}, batch_size: {value: 10}, encoder_layers: {value: 1},
+  embed_dim: {value: 240}, mlp_dim: {value: 3000}, image_size: {value: 8}, patch_size: {value: 8}, dropout: {value: 0},
+  optimizer: {value: sgd}, warmup_epochs: {value: 12}, learning_rate: {value: 3}, epochs: {value: 12}}
+`)
+	harness.RunInProcess(t, "run", file).Want(t, 1).WantStdout(t, "diverged")
+	if model := fetchModel(t, "s/0"); model.Step != 10 {
+		t.Errorf("got the model of step %d, want that of the first epoch", model.Step)
+	}
+}
+
 func useEmulatedGPUs(t *testing.T) {
 	t.Helper()
 	t.Setenv(devicetest.Required, deviceTests)

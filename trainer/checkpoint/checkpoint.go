@@ -129,3 +129,6 @@ func elementCount(shape []int) int {
 	}
 	return n
 }
+
+// HasState reports whether the checkpoint has the state of a training, and not only the weights of a model.
+func (c *Checkpoint) HasState() bool { return len(c.State) > 0 && string(c.State) != "null" }

@@ -15,7 +15,7 @@ import (
 
 // A built-in trainer skips checkpoints that would take too long, and leaves the weights of its best epoch in the attempt's directory
 // instead. No attempt can resume from them. So they are uploaded only after a checkpoint of a later step, which the coordinator then keeps
-// as the resume point.
+// as the resume point, or after a divergence, which is not retried.
 
 // bestEpochDir is the name of their directory.
 const bestEpochDir = "best-epoch"
@@ -50,6 +50,12 @@ func (b *bestEpochState) markDone(step int64) {
 	b.doneSteps[step], b.failures = true, 0
 }
 
+func (at *Attempt) hasEndedAs(class sweeps.Class) bool {
+	at.uploader.mu.Lock()
+	defer at.uploader.mu.Unlock()
+	return at.outcome != nil && at.outcome.Class == class
+}
+
 // uploadBestEpoch sends the best epoch that a built-in trainer has left, if that is due, and reports whether it needs no immediate retry.
 func (at *Attempt) uploadBestEpoch(ctx context.Context) (done bool) {
 	s := &at.checkpoints
@@ -59,7 +65,8 @@ func (at *Attempt) uploadBestEpoch(ctx context.Context) (done bool) {
 		return true
 	}
 	hasLaterResumePoint := s.snapshot != nil && s.snapshot.sent && s.snapshot.ckpt.Step > best.Step
-	if !hasLaterResumePoint || s.bestEpoch.doneSteps[best.Step] {
+	isDue := hasLaterResumePoint || at.hasEndedAs(sweeps.ClassDiverged)
+	if !isDue || s.bestEpoch.doneSteps[best.Step] {
 		return true
 	}
 	err := at.sendBestEpoch(ctx, dir, best)
