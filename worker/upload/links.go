@@ -4,6 +4,8 @@ import (
 	"context"
 	"io"
 	"os"
+	"path/filepath"
+	"strings"
 
 	"swath/internal/fileio"
 	"swath/sweeps"
@@ -34,11 +36,19 @@ func (at *Attempt) linkableFiles(b *bundle.Bundle) (links []fileio.Extent) {
 		if file.Size < minLinkSize {
 			continue
 		}
-		if isBuiltin || (isLastUse && fileio.IsUnshared(file.Path)) {
+		if isBuiltin || (isLastUse && at.ownsFile(file.Path)) {
 			links = append(links, file)
 		}
 	}
 	return links
+}
+
+// ownsFile reports whether a file disappears with the checkpoint directory. One behind a symbolic link to another directory does not.
+func (at *Attempt) ownsFile(path string) bool {
+	parent, parentErr := filepath.EvalSymlinks(filepath.Dir(at.CheckpointDir))
+	resolved, err := filepath.EvalSymlinks(path)
+	isInside := strings.HasPrefix(resolved, filepath.Join(parent, filepath.Base(at.CheckpointDir))+string(filepath.Separator))
+	return parentErr == nil && err == nil && isInside && fileio.IsUnshared(path)
 }
 
 // linkablePackedCopy returns the packed copy of a snapshot as its only link, if that is worthwhile. The worker never rewrites such a copy.

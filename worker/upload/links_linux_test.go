@@ -57,6 +57,11 @@ func TestOnlyFilesThatNeverChangeAreLinked(t *testing.T) {
 		"another name": {func(l *fakeLinker, _ *Attempt, model string) {
 			l.must(os.Link(model, filepath.Join(l.home, "in-the-project")))
 		}, sweeps.ClassOK, ""},
+		"behind a symbolic link": {func(l *fakeLinker, at *Attempt, _ string) {
+			elsewhere := filepath.Join(l.home, "scratch")
+			l.must(os.Rename(at.CheckpointDir, elsewhere))
+			l.must(os.Symlink(elsewhere, at.CheckpointDir))
+		}, sweeps.ClassOK, ""},
 		"still open": {func(l *fakeLinker, _ *Attempt, model string) {
 			f, err := os.OpenFile(model, os.O_WRONLY, 0)
 			l.must(err)
