@@ -22,6 +22,7 @@ type Ray struct {
 	Worker     []string // the worker's command line, without the program's name
 	Slots      int
 	Grace      time.Duration      // the workers' default
+	GraceGiven bool               // the user has set it
 	Resources  map[string]float64 // custom resources that every job requests
 	RuntimeEnv RayRuntimeEnv
 }
@@ -83,7 +84,10 @@ func (r Ray) submitRequest(id string, n Need, join string) ([]byte, error) {
 	env["working_dir"] = "gcs://" + rayPackage(r.Program)
 
 	n = n.withCPUs(r.Slots) // Ray would run a job without resources on the head node
-	worker := slices.Concat([]string{"./swath"}, r.Worker, []string{"--grace", r.Grace.String()})
+	worker := slices.Concat([]string{"./swath"}, r.Worker)
+	if r.GraceGiven { // otherwise the worker's default depends on the trainer
+		worker = append(worker, "--grace", r.Grace.String())
+	}
 	var body strings.Builder
 	encoder := json.NewEncoder(&body)
 	encoder.SetEscapeHTML(false)

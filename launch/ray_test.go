@@ -38,7 +38,7 @@ func TestRayRequest(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := Ray{Slots: 2, Grace: 30 * time.Second, RuntimeEnv: env, Resources: map[string]float64{"fast": 0.5}}
+	r := Ray{Slots: 2, Grace: 30 * time.Second, GraceGiven: true, RuntimeEnv: env, Resources: map[string]float64{"fast": 0.5}}
 	template := r.Template()
 	body, err := r.submitRequest("swath-x", Need{}, "host:1/secret")
 	if err != nil || !json.Valid(body) {

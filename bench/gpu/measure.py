@@ -4,6 +4,7 @@ The table goes to the standard output, and progress to the standard error. The e
 """
 
 import os
+import shutil
 import signal
 import sys
 import tempfile
@@ -33,6 +34,9 @@ def main() -> int:
     names = os.environ.get("PARTS", "").replace(",", " ").split() or list(PARTS)
     if unknown := set(names) - set(PARTS):
         print(f"error: there is no part {min(unknown)}; the parts are: {' '.join(PARTS)}", file=sys.stderr)
+        return 2
+    if not shutil.which("nvidia-smi"):
+        print("error: the section gpu needs an NVIDIA GPU, and there is no nvidia-smi", file=sys.stderr)
         return 2
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     with tempfile.TemporaryDirectory() as scratch:

@@ -59,7 +59,7 @@ http://127.0.0.1:8265). Ray's token is read from RAY_AUTH_TOKEN, the file in RAY
 }
 
 func (a *commands) launchRay(ctx context.Context, opt rayOptions) (err error) {
-	queue := launch.Ray{Slots: opt.slots, Grace: a.Config.Grace}
+	queue := launch.Ray{Slots: opt.slots, Grace: a.Config.Grace, GraceGiven: a.Config.GraceGiven}
 	if queue.Resources, err = parseRayResources(opt.resources); err != nil {
 		return err
 	}
