@@ -48,7 +48,7 @@ func CheckMatrixProducts(gpu *device.Device, precision string) error {
 	if err := setPrecision(precision, gpu); err != nil {
 		return err
 	}
-	got, want, err := nn.SampleProducts(gpu)
+	got, want, err := nn.SampleProducts(gpu, precision)
 	if err != nil {
 		return err
 	}

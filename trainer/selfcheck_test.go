@@ -85,12 +85,10 @@ func TestSelfCheckOnTheEmulator(t *testing.T) {
 		{"sgd 1.001", sgd, "float32", "the "},
 		{"norm_dx 1.01", dcgan, "tf32", "the "},
 		{"column_sums 1.01", dcgan, "float32", "a sum over many rows"},
-		{"running_moments 1.01", dcgan, "float32", "the model's output"},
-		{"attend_dkv_6 1.01", adam, "float32", "the gradient of"},
-		{"tiled_up_float32_128x64 1.001", dcgan, "float32", "a matrix product in float32"},
+		{"remember 1.01", dcgan, "float32", "the updated"},
 		{"noise_dw 1.01", style, "float32", "the gradient of"},
-		{"tiled_wgrad_tf32_128x128 1.001", dcgan, "tf32", "a matrix product in tf32"},
-		{"tiled_abt_bf16_64x64 1.001", adam, "bf16", "a matrix product in bf16"},
+		{"product_tf32 1.001", dcgan, "tf32", "a matrix product in tf32"},
+		{"product_bf16 1.001", adam, "bf16", "a matrix product in bf16"},
 	} {
 		t.Run(c.fault, func(t *testing.T) {
 			t.Setenv("SWATH_CUDA_FAULT", c.fault)

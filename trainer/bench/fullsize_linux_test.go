@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"runtime/debug"
-	"strings"
 	"syscall"
 	"testing"
 	"unsafe"
@@ -141,8 +140,8 @@ func (c *launchChecker) Launch(kernel string, grid nn.Grid, given ...any) {
 		return
 	}
 	c.seen[key] = true
-	if kernel == "product" || strings.HasPrefix(kernel, "tiled_") {
-		c.checkProduct(kernel, grid, args)
+	if kernel == "product" {
+		c.checkProduct(grid, args)
 		return
 	}
 	for i, arg := range args {
@@ -167,7 +166,7 @@ func (c *launchChecker) placeholder(capacity bufferLength) []float32 {
 }
 
 // checkProduct calculates the bounds of a product, because interpreting its long sums is slow. PRODUCT in product.cl lists the arguments.
-func (c *launchChecker) checkProduct(kernel string, grid nn.Grid, args []any) {
+func (c *launchChecker) checkProduct(grid nn.Grid, args []any) {
 	number := func(i int) int {
 		x := args[i].(int)
 		if x != int(int32(x)) {
@@ -175,50 +174,29 @@ func (c *launchChecker) checkProduct(kernel string, grid nn.Grid, args []any) {
 		}
 		return x
 	}
-	m, n, k, depth, inner := number(0), number(1), number(2), number(3), number(4)
-	is := func(kind string) bool { return strings.HasPrefix(kernel, "tiled_"+kind+"_") }
-	transA, transB := is("atb") || is("wgrad"), is("abt")
-	if kernel == "product" {
-		transA, transB = number(22) != 0, number(23) != 0
-	}
-	checkEnd := func(name string, at, end int) {
-		if length := int(args[at].(bufferLength)); end > length {
-			c.t.Errorf("%s %v: matrix %s ends at element %d, want at most %d", kernel, args, name, end, length)
-		}
-	}
+	transA, transB := number(0) != 0, number(1) != 0
+	m, n, k, inner := number(2), number(3), number(4), number(5)
 	checkMatrix := func(name string, at, rows, cols int, transposed bool) {
 		if transposed {
 			rows, cols = cols, rows
 		}
 		offset, rowStride, outerStride, innerStride := number(at+1), number(at+2), number(at+3), number(at+4)
 		lastMatrix := offset + (grid.Z/inner-1)*outerStride + (inner-1)*innerStride
-		checkEnd(name, at, lastMatrix+(rows-1)*rowStride+cols)
+		end := lastMatrix + (rows-1)*rowStride + cols
+		if length := int(args[at].(bufferLength)); end > length {
+			c.t.Errorf("product %v: matrix %s ends at element %d, want at most %d", args, name, end, length)
+		}
 	}
-	// fineEnd is the size of the fine images that have so many coarse pixels. WINDOW follows PRODUCT.
-	fineEnd := func(coarsePixels int) int { return coarsePixels * number(28) * number(28) * number(24) }
-	switch {
-	case is("up"):
-		checkEnd("a", 7, m*number(14))
-		checkEnd("b", 12, grid.Z*k*n)
-		checkEnd("c", 17, fineEnd(m))
-	case is("down"):
-		checkEnd("a", 7, fineEnd(m))
-	case is("wgrad"):
-		checkEnd("a", 7, fineEnd(k))
-	default:
-		checkMatrix("a", 7, m, k, transA)
-	}
-	if !is("up") {
-		checkMatrix("b", 12, k, n, transB)
-		checkMatrix("c", 17, m, n, false)
-	}
+	checkMatrix("a", 8, m, k, transA)
+	checkMatrix("b", 13, k, n, transB)
+	checkMatrix("c", 18, m, n, false)
 
 	const maxGridSide, longSum, multiprocessorsOfT4 = 65535, 4096, 40
 	if max(grid.Y, grid.Z) > maxGridSide {
 		c.t.Errorf("product %v: got the grid %+v, want Y and Z of at most %d", args, grid, maxGridSide)
 	}
-	isLongGradient := transA && depth > longSum
+	isLongGradient := transA && k > longSum
 	if groups := grid.X * grid.Y * grid.Z; isLongGradient && groups < multiprocessorsOfT4 {
-		c.t.Errorf("product %v: %d groups sum %d rows, want at least %d groups", args, groups, depth, multiprocessorsOfT4)
+		c.t.Errorf("product %v: %d groups sum %d rows, want at least %d groups", args, groups, k, multiprocessorsOfT4)
 	}
 }

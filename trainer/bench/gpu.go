@@ -22,9 +22,6 @@ func Miniatures() map[string]trainer.NewMiniature {
 	for _, optimizer := range []string{"adam", "sgd"} { // adamw is adam with weight decay, which every miniature has
 		all[vit.Name+" with optimizer "+optimizer] = vit.Config{Optimizer: optimizer}.Miniature
 	}
-	for _, width := range nn.SampleHeadWidths()[1:] { // those above have the first
-		all[fmt.Sprintf("%s with heads of width %d", vit.Name, width)] = vit.Config{EmbedDim: width, Heads: 1}.Miniature
-	}
 	for _, generator := range paramChoices(dcgan.Params(), "generator") {
 		all[dcgan.Name+" with generator "+generator] = dcgan.Config{Generator: generator}.Miniature
 	}

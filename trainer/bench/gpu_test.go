@@ -1,7 +1,6 @@
 package bench
 
 import (
-	"fmt"
 	"testing"
 
 	"swath/trainer"
@@ -18,9 +17,6 @@ func (kernelSet) String() string                              { return "none" }
 func (kernelSet) Run(_ any, record func() error) error        { return record() }
 func (kernelSet) Upload(...any) error                         { return nil }
 func (kernelSet) Download(...any) error                       { return nil }
-func (kernelSet) Arithmetic() nn.Arithmetic {
-	return nn.Arithmetic{Precision: "float32", TensorCores: true}
-}
 func (kernelSet) Fetch(slices ...[]float32) func() ([][]float32, error) {
 	return func() ([][]float32, error) { return slices, nil }
 }
@@ -41,8 +37,6 @@ func TestMiniaturesLaunchTheKernelsOfLargeModels(t *testing.T) {
 		must(err)
 		_, _, err = nn.SampleLongSums(small)
 		must(err)
-		_, _, err = nn.SampleProducts(small)
-		must(err)
 		for kernel := range large {
 			if !small[kernel] {
 				t.Errorf("the self-check of %s does not launch %s", name, kernel)
@@ -58,16 +52,6 @@ func TestMiniaturesLaunchTheKernelsOfLargeModels(t *testing.T) {
 		_, err = m.step()
 		must(err)
 		covers(optimizer, c.Miniature, large)
-	}
-	for _, heads := range []int{2, 8, 24, 48} {
-		c, err := vit.NewConfig(map[string]any{"heads": heads, "batch_size": 4, "encoder_layers": 2})
-		must(err)
-		large := kernelSet{}
-		m, err := newViTOnDevice(large, c)
-		must(err)
-		_, err = m.step()
-		must(err)
-		covers(fmt.Sprint(heads, " heads"), c.Miniature, large)
 	}
 	for _, generator := range paramChoices(dcgan.Params(), "generator") {
 		c, err := dcgan.NewConfig(map[string]any{"generator": generator, "batch_size": 8, "generator_features": 8, "discriminator_features": 8})

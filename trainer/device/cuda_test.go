@@ -69,7 +69,6 @@ func TestCUDA(t *testing.T) {
 	})
 	t.Run("tensor cores", func(t *testing.T) {
 		d := open(t)
-		testSample(t, d)
 		testPrecision(t, d, "tf32", 10)
 		testPrecision(t, d, "bf16", 7)
 	})

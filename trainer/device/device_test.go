@@ -47,29 +47,17 @@ func testMatrices(t *testing.T, d *device.Device) {
 				}
 			}
 		}
-		args := []any{m, n, k, k, inner, float32(2), float32(-1)}
+		args := []any{ta, tb, m, n, k, inner, float32(2), float32(-1)}
 		for _, x := range [][]float32{a, b, c} {
 			args = append(args, x, at, row, inner*matrix, matrix)
 		}
-		d.Launch("product", nn.Grid{X: 2, Y: 2, Z: outer * inner, Members: 128}, append(args, ta, tb, 0)...)
+		d.Launch("product", nn.Grid{X: 2, Y: 2, Z: outer * inner, Members: 128}, args...)
 		if err := d.Download(c); err != nil {
 			t.Fatal(err)
 		}
 		if !slices.Equal(c, want) {
 			t.Errorf("transposed %d and %d: the product differs", ta, tb)
 		}
-	}
-}
-
-// testSample: every kernel for products is as exact as float32, once the factors are rounded to the precision.
-func testSample(t *testing.T, d *device.Device) {
-	t.Helper()
-	got, want, err := nn.SampleProducts(d)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if e := devicetest.Difference(got, want); !(e < 1.5e-6) {
-		t.Errorf("products in %s differ by %.2g of their size", d.Arithmetic().Precision, e)
 	}
 }
 
@@ -83,13 +71,12 @@ func testPrecision(t *testing.T, d *device.Device, precision string, digits int)
 	if err := d.SetPrecision(precision); err != nil {
 		t.Fatal(err)
 	}
-	testSample(t, d)
+	testMatrices(t, d)
 	last, inf, nan := float32(math.Pow(2, -float64(digits))), float32(math.Inf(1)), math.Float32frombits(0x7fffffff)
 	x := []float32{1 + last/4, 1 + 3*last/4, -1 - 3*last/4, 1 + 3*last/2, inf, nan}
 	want := []float32{1, 1 + last, -1 - last, 1 + 2*last, inf, nan}
 	y := make([]float32, len(x))
-	code := map[string]int{"tf32": 1, "bf16": 2}[precision]
-	d.Launch("product", nn.Grid{Members: 128}, len(x), 1, 1, 1, 1, float32(1), float32(0), x, 0, 1, 0, 0, []float32{1}, 0, 1, 0, 0, y, 0, 1, 0, 0, 0, 0, code)
+	d.Launch("product", nn.Grid{Members: 128}, 0, 0, len(x), 1, 1, 1, float32(1), float32(0), x, 0, 1, 0, 0, []float32{1}, 0, 1, 0, 0, y, 0, 1, 0, 0)
 	if err := d.Download(y); err != nil {
 		t.Fatal(err)
 	}
@@ -112,7 +99,7 @@ func testProduct(t *testing.T, d *device.Device) {
 	run := func() {
 		t.Helper()
 		err := d.Run("product", func() error {
-			d.Launch("product", nn.Grid{X: 1, Members: 128}, 2, 2, 3, 3, 1, float32(2), float32(0), a, 0, 3, 0, 0, b, 0, 3, 0, 0, c, 0, 2, 0, 0, 0, 1, 0)
+			d.Launch("product", nn.Grid{X: 1, Members: 128}, 0, 1, 2, 2, 3, 1, float32(2), float32(0), a, 0, 3, 0, 0, b, 0, 3, 0, 0, c, 0, 2, 0, 0)
 			return nil
 		})
 		if err != nil {

@@ -1,7 +1,6 @@
 package device_test
 
 import (
-	"fmt"
 	"testing"
 
 	"swath/trainer/device/devicetest"
@@ -64,31 +63,6 @@ func TestImageOperations(t *testing.T) {
 	}
 }
 
-// TestUnfoldingOperations: convolutions with enough channels, which tensor cores compute without columns in memory.
-func TestUnfoldingOperations(t *testing.T) {
-	const batch, height, width = 3, 4, 8
-	d := devicetest.Open(t)
-	for _, spec := range []nn.ConvSpec{
-		{Kernel: 4, Stride: 2, Pad: 1}, {Kernel: 3, Stride: 1, Pad: 1}, {Kernel: 2, Stride: 2}, {Kernel: 6, Stride: 2, Pad: 2},
-	} {
-		t.Run(fmt.Sprintf("kernel %d, stride %d", spec.Kernel, spec.Stride), func(t *testing.T) {
-			var in, targets *nn.Tensor
-			devicetest.Compare(t, d, func(n *nn.Net) devicetest.Net {
-				in, targets = n.Input("images", batch, height, width, 3), n.Input("targets", batch*height*width)
-				down, up := spec, spec
-				down.Out, up.Out, down.Init, up.Init = 48, 16, nn.Normal(0.1), nn.Normal(0.1)
-				coarse := n.Conv(n.Conv(in, "before", nn.ConvSpec{Out: 32, Kernel: 1, Stride: 1}), "down", down)
-				fine := n.ConvTranspose(coarse, "up", up)
-				logits := n.Conv(fine, "after", nn.ConvSpec{Out: 1, Kernel: 1, Stride: 1})
-				return devicetest.Net{Loss: n.BinaryCrossEntropy(logits, targets, "loss"), Results: []*nn.Tensor{coarse, fine}}
-			}, func(p *nn.Program, step int) {
-				devicetest.FillWithNoise(p.InputBuffer(in), step)
-				alternate(p.InputBuffer(targets), step)
-			})
-		})
-	}
-}
-
 // TestConstant: the learned image has nothing in front.
 func TestConstant(t *testing.T) {
 	const batch, size = 3, 4
@@ -100,7 +74,7 @@ func TestConstant(t *testing.T) {
 	}, func(p *nn.Program, step int) { alternate(p.InputBuffer(targets), step) })
 }
 
-// TestManyPixels: sums over more blocks than a quad has members.
+// TestManyPixels: sums over more rows than a block of blocks has.
 func TestManyPixels(t *testing.T) {
 	const batch, size = 2, 65
 	var in, targets *nn.Tensor

@@ -1,7 +1,6 @@
 package device_test
 
 import (
-	"fmt"
 	"testing"
 
 	"swath/trainer/device/devicetest"
@@ -26,8 +25,6 @@ func TestOperations(t *testing.T) {
 		"attention": func(n *nn.Net, x *nn.Tensor) *nn.Tensor {
 			return n.Attention(n.Linear(x, "qkv", 3*dim), "op", tokens, 3)
 		},
-		"gelu of whole quads":          func(n *nn.Net, x *nn.Tensor) *nn.Tensor { return n.Linear(x, "op", 132, nn.GELU(), nn.Dropout(0.3)) },
-		"layer norm of a partial quad": func(n *nn.Net, x *nn.Tensor) *nn.Tensor { return n.LayerNorm(n.Linear(x, "wide", 131), "op") },
 		"attention of the class token": func(n *nn.Net, x *nn.Tensor) *nn.Tensor {
 			h := n.LayerNorm(x, "norm")
 			h = n.ClassAttention(n.Linear(h, "qkv", 3*dim, nn.ClassColumns(dim, tokens)), "op", tokens, 3)
@@ -58,23 +55,8 @@ func TestOperations(t *testing.T) {
 	}
 }
 
-// TestAttentionOperations: each set of kernels, with heads that fill it or not, and more tokens than a chunk or a group has.
-func TestAttentionOperations(t *testing.T) {
-	const batch, heads = 2, 2
-	d := devicetest.Open(t)
-	for _, c := range []struct{ tokens, width int }{{197, 5}, {2, 6}, {130, 7}, {17, 20}, {5, 30}, {9, 33}} {
-		t.Run(fmt.Sprintf("%d tokens of width %d", c.tokens, c.width), func(t *testing.T) {
-			var in, labels *nn.Tensor
-			devicetest.Compare(t, d, func(n *nn.Net) devicetest.Net {
-				in, labels = n.Input("x", batch*c.tokens, 8), n.Labels("labels", batch*c.tokens)
-				y := n.Attention(n.Linear(in, "qkv", 3*heads*c.width, nn.Weights(nn.Normal(0.5))), "op", c.tokens, heads)
-				return devicetest.Net{Loss: n.CrossEntropy(y, labels, "loss"), Results: []*nn.Tensor{y}}
-			}, func(p *nn.Program, step int) { devicetest.FillWithNoise(p.InputBuffer(in), step) })
-		})
-	}
-}
-
-// TestPatchesInLongSums: weight gradients are split into parts, of which the last is shorter, and written to some columns only.
+// TestPatchesInLongSums: weight gradients are split into 5 parts. The 164 rows leave a remainder, and the columns of the class token have
+// fewer rows than there are parts.
 func TestPatchesInLongSums(t *testing.T) {
 	const batch, size, patch, dim = 2, 18, 2, 12
 	tokens := nn.TokenCount(size, size, patch)

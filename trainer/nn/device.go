@@ -16,13 +16,6 @@ type Recorder interface {
 	// must not begin inside another slice that the device knows. A nil slice is the
 	// kernel's null pointer. An int is passed as the kernel's int, a float32 or uint64 as it is.
 	Launch(kernel string, grid Grid, args ...any)
-	Arithmetic() Arithmetic
-}
-
-// Arithmetic is how a device multiplies matrices.
-type Arithmetic struct {
-	Precision   string // that factors are rounded to: float32, tf32 or bf16
-	TensorCores bool   // whether it has the kernels of tiled.cl
 }
 
 // Device is a GPU, or another device that computes instead of the CPU. All nets of a
@@ -56,15 +49,6 @@ const groupSize = 128
 
 // elementGrid is the grid with a member for each of n elements.
 func elementGrid(n int) Grid { return Grid{X: (n + groupSize - 1) / groupSize, Members: groupSize} }
-
-// quadSize is how many neighbors in a row most kernels give to a member.
-const quadSize = 4
-
-// quadGrid is the grid with a member for each quad of a matrix.
-func quadGrid(rows, cols int) Grid { return elementGrid(rows * ceilDiv(cols, quadSize)) }
-
-// vectorGrid is the grid with a member for each quad of a vector.
-func vectorGrid(n int) Grid { return quadGrid(1, n) }
 
 // groupPerRowGrid is the grid with a group for each of n rows.
 func groupPerRowGrid(n int) Grid { return Grid{X: n, Members: groupSize} }
@@ -144,7 +128,7 @@ type sum struct{ y *tensor.Dense }
 
 func (s *sum) launch(d Recorder, in *inputs) gorgonia.Value {
 	y := s.y.Data().([]float32)
-	d.Launch("add", vectorGrid(len(y)), y, in.at(0, len(y)), in.at(1, len(y)), len(y))
+	d.Launch("add", elementGrid(len(y)), y, in.at(0, len(y)), in.at(1, len(y)), len(y))
 	return s.y
 }
 

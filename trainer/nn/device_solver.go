@@ -2,7 +2,6 @@ package nn
 
 import (
 	"fmt"
-	"slices"
 
 	"swath/trainer/nn/kernel"
 )
@@ -19,17 +18,17 @@ type recordingKey struct {
 // accumulateOn adds the gradient to the sum, or starts the sum with it.
 func (t *Trainable) accumulateOn(d Device, grad []float32, start bool) {
 	if start {
-		d.Launch("copy", vectorGrid(len(grad)), t.sum, grad, len(grad))
+		d.Launch("copy", elementGrid(len(grad)), t.sum, grad, len(grad))
 		return
 	}
-	d.Launch("add", vectorGrid(len(grad)), t.sum, t.sum, grad, len(grad))
+	d.Launch("add", elementGrid(len(grad)), t.sum, t.sum, grad, len(grad))
 }
 
 // areGradientsFiniteOn is [FiniteGradients].
 func areGradientsFiniteOn(d Device, weights []*Trainable) (bool, error) {
 	bad := weights[0].net.space.floats("gradients.bad", 1)
 	err := d.Run(recordingKey{"finite", weights[0]}, func() error {
-		d.Launch("fill", vectorGrid(1), bad, float32(0), 1)
+		d.Launch("fill", elementGrid(1), bad, float32(0), 1)
 		return flagNonFiniteGradients(d, bad, weights)
 	})
 	if err == nil {
@@ -40,13 +39,12 @@ func areGradientsFiniteOn(d Device, weights []*Trainable) (bool, error) {
 
 // flagNonFiniteGradients sets bad to 1 if a gradient is not finite.
 func flagNonFiniteGradients(d Recorder, bad []float32, weights []*Trainable) error {
-	// The checks run one after the other, because all write bad. In this order they follow the backward pass, and end soon after it.
-	for _, w := range slices.Backward(weights) {
+	for _, w := range weights {
 		g, err := w.Grad()
 		if err != nil {
 			return err
 		}
-		d.Launch("find_bad", vectorGrid(len(g)), bad, g, len(g))
+		d.Launch("find_bad", elementGrid(len(g)), bad, g, len(g))
 	}
 	return nil
 }
@@ -98,7 +96,7 @@ func (a *Adam) beginStep(weights []*Trainable) ([]float32, error) {
 }
 
 func (a *Adam) launch(d Recorder, i int, w, g, bad []float32) {
-	d.Launch("adam", vectorGrid(len(w)), w, a.m[i], a.v[i], g, a.constants, bad, len(w))
+	d.Launch("adam", elementGrid(len(w)), w, a.m[i], a.v[i], g, a.constants, bad, len(w))
 }
 
 func (s *SGD) beginStep(weights []*Trainable) ([]float32, error) {
@@ -113,5 +111,5 @@ func (s *SGD) beginStep(weights []*Trainable) ([]float32, error) {
 }
 
 func (s *SGD) launch(d Recorder, i int, w, g, bad []float32) {
-	d.Launch("sgd", vectorGrid(len(w)), w, s.u[i], g, s.constants, bad, len(w))
+	d.Launch("sgd", elementGrid(len(w)), w, s.u[i], g, s.constants, bad, len(w))
 }

@@ -63,9 +63,3 @@ func (m *mask) launchArgs() []any {
 	}
 	return []any{m.clock.deviceRandomKey(), splitMix64(m.id + goldenGamma), m.drop, m.scale}
 }
-
-// launch sets y to the masked x, which has rows of cols elements, times a derivative unless that is nil. y may be the derivative.
-func (m *mask) launch(d Recorder, y, x, derivative []float32, cols int) {
-	rows := len(y) / cols
-	d.Launch("drop_out", quadGrid(rows, cols), append([]any{y, x, derivative, rows, cols}, m.launchArgs()...)...)
-}

@@ -69,7 +69,7 @@ func (p *Program) LabelBuffer(input *Tensor) []int32 { return input.node.Value()
 func (p *Program) CopyToInput(input, from *Tensor, of *Program) {
 	x, y := p.InputBuffer(input), of.net.value(from.node).Data().([]float32)
 	if d := p.net.space.Device; d != nil {
-		d.Launch("copy", vectorGrid(len(x)), x, y, len(x))
+		d.Launch("copy", elementGrid(len(x)), x, y, len(x))
 		p.net.copiedInputs = append(p.net.copiedInputs, input.node)
 		return
 	}

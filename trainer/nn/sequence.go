@@ -109,7 +109,7 @@ func (s *Sequence) Train(p *Program, loss *Tensor, weights []*Trainable, o Optim
 func (s *Sequence) Fill(p *Program, input *Tensor, v float32) {
 	x := p.InputBuffer(input)
 	s.provided = append(s.provided, input.node)
-	s.device.Launch("fill", vectorGrid(len(x)), x, v, len(x))
+	s.device.Launch("fill", elementGrid(len(x)), x, v, len(x))
 }
 
 // CopyToInput copies a tensor of another net, as it is at this point of the step, into an input. If the tensor has several
@@ -141,7 +141,7 @@ func (s *Sequence) SnapshotChecks() { s.snapshot(s.nonFinite) }
 func (s *Sequence) snapshot(x []float32) {
 	y := slices.Clone(x)
 	if s.device != nil {
-		s.device.Launch("copy", vectorGrid(len(x)), y, x, len(x))
+		s.device.Launch("copy", elementGrid(len(x)), y, x, len(x))
 	}
 	s.snapshots = append(s.snapshots, y)
 }
@@ -149,7 +149,7 @@ func (s *Sequence) snapshot(x []float32) {
 // CheckFinite checks that a loss of the last run and its gradients are finite. If they are not, no later update changes
 // anything, in this step or another.
 func (s *Sequence) CheckFinite(p *Program, loss *Tensor, weights []*Trainable) error {
-	s.device.Launch("find_bad", vectorGrid(1), s.nonFinite, p.net.value(loss.node).Data(), 1)
+	s.device.Launch("find_bad", elementGrid(1), s.nonFinite, p.net.value(loss.node).Data(), 1)
 	return flagNonFiniteGradients(s.device, s.nonFinite, weights)
 }
 

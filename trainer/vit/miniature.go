@@ -9,11 +9,9 @@ import (
 
 // Miniature builds a small model with the operations and the optimizer of c, for the self-check of a GPU.
 func (c Config) Miniature(d nn.Device) (trainer.Miniature, error) {
-	widths := nn.SampleHeadWidths()
-	kernels, _ := slices.BinarySearch(widths[:len(widths)-1], c.EmbedDim/max(c.Heads, 1)) // those that the heads of c have
 	m, err := NewModelOn(d, Config{
 		ImageSize: 8, PatchSize: 2, Channels: 3, Classes: 5, BatchSize: 4, // 68 rows: more than one tile of a product
-		EmbedDim: 2 * widths[kernels], Heads: 2, MLPDim: 20, EncoderLayers: 2, ClassTokenLayer: 2, AllTokens: c.AllTokens, // the last layer is special
+		EmbedDim: 12, Heads: 2, MLPDim: 20, EncoderLayers: 2, ClassTokenLayer: 2, AllTokens: c.AllTokens, // the last layer is special
 		Dropout: 0.1, Optimizer: c.Optimizer, LearningRate: 0.01, WeightDecay: 0.1,
 	})
 	if err != nil {

@@ -3,65 +3,53 @@
 #define WINDOW int fineH, int fineW, int fineC, int coarseH, int coarseW, int size, int stride, int pad
 
 // unfold makes columns of images, from one on: a row for each coarse pixel, with the fine pixels below its kernel.
-KERNEL LAUNCH(GROUP) void unfold(GLOBAL float *columns, GLOBAL const float *fine, int image, int rows, WINDOW) {
-	const int line = size * fineC, cols = size * line; // a line of the kernel covers neighbors in memory
-	QUAD_OF_MATRIX;
-	uint coarse_line = (uint)row / coarseW;
-	int left = ((row - coarse_line * coarseW) * stride - pad) * fineC, y = coarse_line % coarseH * stride - pad + (uint)col / line, at = (uint)col % line;
-	fine += (long)(image + coarse_line / coarseH) * fineH * fineW * fineC;
-	quad v;
-	EACH_OF_QUAD {
-		v.e[e] = (uint)y < fineH && (uint)(left + at) < fineW * fineC ? fine[y * fineW * fineC + left + at] : 0.0f;
-		if (++at == line) at = 0, y++;
-	}
-	WRITE(AT(columns), v);
+KERNEL LAUNCH(GROUP) void unfold(GLOBAL float *columns, GLOBAL const float *fine, int image, int n, WINDOW) {
+	int i = INDEX, c = i % fineC, tap = i / fineC % (size * size), coarse = i / fineC / (size * size);
+	if (i >= n) return;
+	int x = coarse % coarseW * stride + tap % size - pad, y = coarse / coarseW % coarseH * stride + tap / size - pad;
+	image += coarse / (coarseW * coarseH);
+	columns[i] = x < 0 || x >= fineW || y < 0 || y >= fineH ? 0.0f : fine[(((long)image * fineH + y) * fineW + x) * fineC + c];
 }
 
-// PIXEL_OF_IMAGES begins a kernel with a member for each quad of channels, in images of a height and width.
-#define PIXEL_OF_IMAGES(height, width) \
-	QUAD_OF_MATRIX; \
-	const int px = (uint)row % (width), py = (uint)row / (width) % (height), of = (uint)row / (width) / (height)
-
 // fold adds up what the columns have for each fine pixel: the transpose of unfold.
-KERNEL LAUNCH(GROUP) void fold(GLOBAL float *fine, GLOBAL const float *columns, int image, int rows, WINDOW) {
-	const int cols = fineC;
-	PIXEL_OF_IMAGES(fineH, fineW);
-	uint y = py + pad, x = px + pad;
-	quad s = ZEROS;
-	for (int ky = y % stride, cy = y / stride; ky < size && cy >= 0; ky += stride, cy--)
-		for (int kx = x % stride, cx = x / stride; kx < size && cx >= 0; kx += stride, cx--) {
-			if (cy >= coarseH || cx >= coarseW) continue;
-			quad v = READ(columns + ((((long)of * coarseH + cy) * coarseW + cx) * size * size + ky * size + kx) * cols);
-			EACH_OF_QUAD s.e[e] += v.e[e];
+KERNEL LAUNCH(GROUP) void fold(GLOBAL float *fine, GLOBAL const float *columns, int image, int n, WINDOW) {
+	int i = INDEX, c = i % fineC, x = i / fineC % fineW + pad, y = i / fineC / fineW % fineH + pad, of = i / fineC / fineW / fineH;
+	float s = 0.0f;
+	if (i >= n) return;
+	for (int ky = y % stride; ky < size && ky <= y; ky += stride)
+		for (int kx = x % stride; kx < size && kx <= x; kx += stride) {
+			int cy = (y - ky) / stride, cx = (x - kx) / stride;
+			if (cy < coarseH && cx < coarseW) s += columns[((((long)of * coarseH + cy) * coarseW + cx) * size * size + ky * size + kx) * fineC + c];
 		}
-	WRITE(AT(fine + (long)image * fineH * fineW * cols), s);
+	fine[(long)image * fineH * fineW * fineC + i] = s;
 }
 
 DEVICE int clamped(int i, int size) { return min(max(i, 0), size - 1); }
 
 // enlarge doubles height and width, which are those of x.
-KERNEL LAUNCH(GROUP) void enlarge(GLOBAL float *y, GLOBAL const float *x, int height, int width, int rows, int cols) {
-	PIXEL_OF_IMAGES(2 * height, 2 * width);
-	int nextX = clamped(px / 2 - 1 + px % 2 * 2, width), nextY = clamped(py / 2 - 1 + py % 2 * 2, height);
-	x += (long)of * height * width * cols;
-	quad v = READ(x + (py / 2 * width + px / 2) * cols), below = READ(x + (nextY * width + px / 2) * cols);
-	quad beside = READ(x + (py / 2 * width + nextX) * cols), across = READ(x + (nextY * width + nextX) * cols);
-	EACH_OF_QUAD v.e[e] = 0.75f * (0.75f * v.e[e] + 0.25f * below.e[e]) + 0.25f * (0.75f * beside.e[e] + 0.25f * across.e[e]);
-	WRITE(AT(y), v);
+KERNEL LAUNCH(GROUP) void enlarge(GLOBAL float *y, GLOBAL const float *x, int height, int width, int channels, int n) {
+	int i = INDEX, c = i % channels, col = i / channels % (2 * width), row = i / channels / (2 * width) % (2 * height);
+	if (i >= n) return;
+	int nextCol = clamped(col / 2 - 1 + col % 2 * 2, width), nextRow = clamped(row / 2 - 1 + row % 2 * 2, height);
+	x += (long)(i / channels / (2 * width) / (2 * height)) * height * width * channels + c;
+	y[i] = 0.75f * (0.75f * x[(row / 2 * width + col / 2) * channels] + 0.25f * x[(nextRow * width + col / 2) * channels])
+		+ 0.25f * (0.75f * x[(row / 2 * width + nextCol) * channels] + 0.25f * x[(nextRow * width + nextCol) * channels]);
 }
 
-// enlarge_dx gathers from the pixels that one was interpolated into, 2·py - 1 to 2·py + 2. At a border, a pixel took
+// enlarge_dx gathers from the pixels that one was interpolated into, 2·row - 1 to 2·row + 2. At a border, a pixel took
 // the nearest for the next, too.
-KERNEL LAUNCH(GROUP) void enlarge_dx(GLOBAL float *dx, GLOBAL const float *dy, int height, int width, int rows, int cols) {
-	PIXEL_OF_IMAGES(height, width);
-	quad s = ZEROS;
-	dy += (long)of * height * width * cols * 4;
-	for (int r = 0; r < 4; r++)
-		for (int q = 0; q < 4; q++) {
-			quad v = READ(dy + (clamped(2 * py - 1 + r, 2 * height) * 2 * width + clamped(2 * px - 1 + q, 2 * width)) * cols);
-			EACH_OF_QUAD s.e[e] += (r % 3 == 0 ? 0.25f : 0.75f) * (q % 3 == 0 ? 0.25f : 0.75f) * v.e[e];
-		}
-	WRITE(AT(dx), s);
+KERNEL LAUNCH(GROUP) void enlarge_dx(GLOBAL float *dx, GLOBAL const float *dy, int height, int width, int channels, int n) {
+	int i = INDEX, c = i % channels, col = i / channels % width, row = i / channels / width % height;
+	float s = 0.0f;
+	if (i >= n) return;
+	dy += (long)(i / channels / width / height) * height * width * channels * 4 + c;
+	for (int r = 0; r < 4; r++) {
+		GLOBAL const float *line = dy + (long)clamped(2 * row - 1 + r, 2 * height) * 2 * width * channels;
+		float t = 0.0f;
+		for (int q = 0; q < 4; q++) t += (q % 3 == 0 ? 0.25f : 0.75f) * line[clamped(2 * col - 1 + q, 2 * width) * channels];
+		s += (r % 3 == 0 ? 0.25f : 0.75f) * t;
+	}
+	dx[i] = s;
 }
 
 // activation is that of the given kind: 0 none, 1 linear with a slope below 0, 2 tanh.
@@ -72,19 +60,14 @@ DEVICE float activation(float x, ACTIVATION) { return kind == 2 ? tanh(x) : kind
 DEVICE float derivative(float y, ACTIVATION) { return kind == 2 ? 1.0f - y * y : kind == 0 || y > 0.0f ? 1.0f : slope; }
 
 // activate sets y to the activation of x + b. Without b, it is that of x.
-KERNEL LAUNCH(GROUP) void activate(GLOBAL float *y, GLOBAL const float *x, GLOBAL const float *b, ACTIVATION, int rows, int cols) {
-	QUAD_OF_MATRIX;
-	quad v = READ(AT(x)), bias = ZEROS;
-	if (b) bias = READ(b);
-	EACH_OF_QUAD v.e[e] = activation(v.e[e] + bias.e[e], kind, slope);
-	WRITE(AT(y), v);
+KERNEL LAUNCH(GROUP) void activate(GLOBAL float *y, GLOBAL const float *x, GLOBAL const float *b, int cols, ACTIVATION, int n) {
+	int i = INDEX;
+	if (i < n) y[i] = activation(b ? x[i] + b[i % cols] : x[i], kind, slope);
 }
 
-KERNEL LAUNCH(GROUP) void activate_dx(GLOBAL float *dx, GLOBAL const float *dy, GLOBAL const float *y, ACTIVATION, int cols) {
-	QUAD_OF_VECTOR;
-	quad d = READ(dy), v = READ(y);
-	EACH_OF_QUAD d.e[e] *= derivative(v.e[e], kind, slope);
-	WRITE(dx, d);
+KERNEL LAUNCH(GROUP) void activate_dx(GLOBAL float *dx, GLOBAL const float *dy, GLOBAL const float *y, ACTIVATION, int n) {
+	int i = INDEX;
+	if (i < n) dx[i] = dy[i] * derivative(y[i], kind, slope);
 }
 
 // draw_noise draws a normally distributed number for each pixel: the processor's, see package nn's noise.go. Without a
@@ -100,25 +83,22 @@ KERNEL LAUNCH(GROUP) void draw_noise(GLOBAL float *epsilon, GLOBAL const int *cl
 }
 
 KERNEL LAUNCH(GROUP) void noise(GLOBAL float *y, GLOBAL const float *x, GLOBAL const float *epsilon, GLOBAL const float *strength,
-	GLOBAL const float *bias, ACTIVATION, int rows, int cols) {
-	QUAD_OF_MATRIX;
-	quad v = READ(AT(x)), b = READ(bias), s = READ(strength);
-	EACH_OF_QUAD v.e[e] = activation(v.e[e] + b.e[e] + epsilon[row] * s.e[e], kind, slope);
-	WRITE(AT(y), v);
+	GLOBAL const float *bias, int cols, ACTIVATION, int n) {
+	int i = INDEX, c = i % cols;
+	if (i < n) y[i] = activation(x[i] + bias[c] + epsilon[i / cols] * strength[c], kind, slope);
 }
 
-// noise_dw sums the blocks of the gradients of strength and bias.
-KERNEL LAUNCH(GROUP) void noise_dw(GLOBAL float *partial, GLOBAL const float *dx, GLOBAL const float *epsilon, BLOCKS) {
-	QUAD_OF_BLOCK;
-	quad dstrength = ZEROS, dbias = ZEROS;
-	EACH_ROW(from, to,
-		quad d = READ(AT(dx));
-		EACH_OF_QUAD {
-			dstrength.e[e] += epsilon[row] * d.e[e];
-			dbias.e[e] += d.e[e];
-		})
-	WRITE_BLOCK(0, dstrength);
-	WRITE_BLOCK(1, dbias);
+// noise_dw sums what the gradients of strength and, beside it, of bias are made of, as column_sums does.
+KERNEL LAUNCH(GROUP) void noise_dw(GLOBAL float *partial, GLOBAL const float *dx, GLOBAL const float *epsilon, int rows, int cols) {
+	float dstrength = 0.0f, dbias = 0.0f;
+	if (COL >= cols) return;
+	for (int r = ROW * BLOCK; r < min(rows, (ROW + 1) * BLOCK); r++) {
+		float d = dx[(long)r * cols + COL];
+		dstrength += epsilon[r] * d;
+		dbias += d;
+	}
+	partial[(long)ROW * 2 * cols + COL] = dstrength;
+	partial[(long)ROW * 2 * cols + cols + COL] = dbias;
 }
 
 // repeat fills y with copies of x, which has size elements.

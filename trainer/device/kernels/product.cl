@@ -1,5 +1,3 @@
-// Matrix products of any shape, on any device. tiled.cl has faster ones for tensor cores.
-//
 // A group computes a tile of the result, TILE × TILE elements, from strips of both matrices that are DEPTH wide
 // and lie in local memory meanwhile. Of the tile, a member has PART elements.
 #define TILE 64
@@ -17,9 +15,36 @@
 DEVICE float rounded(int precision, float x) {
 	uint b = as_uint(x);
 	if (precision == FLOAT32) return x;
+#if defined(__CUDA_ARCH__) && __CUDA_ARCH__ >= 800
+	if (precision == TF32) {
+		asm("cvt.rna.tf32.f32 %0, %1;" : "=r"(b) : "f"(x));
+		return as_float(b);
+	}
+#endif
 	if (x != x) return NAN; // its digits would carry into the sign
 	return as_float(precision == TF32 ? (b + 0x1000u) & 0xffffe000u : (b + 0x7fffu + (b >> 16 & 1u)) & 0xffff0000u);
 }
+
+// multiply_add is an instruction of tensor cores, mma.m16n8k8: the members of a warp together add the product of
+// 16×8 and 8×8 elements to 16×8. PTX's manual says who has which. In BF16 a member has neighbours of the sum where it has
+// elements 4 apart in TF32. It is given the same in both, which changes the order of the sum alone.
+#if defined(__CUDA_ARCH__) && __CUDA_ARCH__ >= 800
+#define TENSOR_CORES 1
+DEVICE uint pair(float x, float y) { return __byte_perm(as_uint(x), as_uint(y), 0x7632); } // of BF16
+DEVICE void multiply_add(int precision, float *c, const float *a, const float *b) {
+	if (precision == TF32)
+		asm volatile("mma.sync.aligned.m16n8k8.row.col.f32.tf32.tf32.f32 {%0, %1, %2, %3}, {%4, %5, %6, %7}, {%8, %9}, {%0, %1, %2, %3};"
+			: "+f"(c[0]), "+f"(c[1]), "+f"(c[2]), "+f"(c[3])
+			: "r"(as_uint(a[0])), "r"(as_uint(a[1])), "r"(as_uint(a[2])), "r"(as_uint(a[3])), "r"(as_uint(b[0])), "r"(as_uint(b[1])));
+	else
+		asm volatile("mma.sync.aligned.m16n8k8.row.col.f32.bf16.bf16.f32 {%0, %1, %2, %3}, {%4, %5}, {%6}, {%0, %1, %2, %3};"
+			: "+f"(c[0]), "+f"(c[1]), "+f"(c[2]), "+f"(c[3])
+			: "r"(pair(a[0], a[2])), "r"(pair(a[1], a[3])), "r"(pair(b[0], b[1])));
+}
+#else
+#define TENSOR_CORES 0
+DEVICE void multiply_add(int precision, float *c, const float *a, const float *b) {}
+#endif
 
 // A strip of a matrix on its way to local memory: the elements that a member copies. Neighbours of the group read neighbours
 // in memory, in a row of the matrix or, with across, in a column.
@@ -60,9 +85,7 @@ DEVICE void fetch(struct strip *s, int left) {
 DEVICE void put(int precision, struct strip *s, LOCALARG float *to, int distance) {
 	int next = s->across ? GROUP / TILE * STRIP : GROUP / DEPTH;
 	to += s->sum * STRIP + s->row;
-	if (precision != FLOAT32)
-		for (int i = 0; i < COPIED; i++) s->copy[i] = rounded(precision, s->copy[i]);
-	for (int i = 0; i < COPIED; i++, to += next) *to = s->copy[i];
+	for (int i = 0; i < COPIED; i++, to += next) *to = rounded(precision, s->copy[i]);
 	s->x += s->across ? (long)DEPTH * distance : DEPTH;
 }
 
@@ -70,32 +93,32 @@ DEVICE void put(int precision, struct strip *s, LOCALARG float *to, int distance
 // transposes if ta or tb is not 0. What c held does not matter for a beta of 0. x0 is the number of
 // the element that matrix x begins with, xrow the distance of its rows. GID(2) is a matrix of a batch,
 // which stands for a pair (outer, inner), of which there are inner for each outer: xouter and xinner are their distances.
-// If depth is less than k, GID(2) is instead a part of the sum with so many elements, and each part has its own c.
-#define PRODUCT int m, int n, int k, int depth, int inner, float alpha, float beta, \
+#define PRODUCT int ta, int tb, int m, int n, int k, int inner, float alpha, float beta, \
 	GLOBAL const float *a, int a0, int arow, int aouter, int ainner, \
 	GLOBAL const float *b, int b0, int brow, int bouter, int binner, \
 	GLOBAL float *c, int c0, int crow, int couter, int cinner
+#define GIVEN ta, tb, m, n, k, inner, alpha, beta, a, a0, arow, aouter, ainner, b, b0, brow, bouter, binner, c, c0, crow, couter, cinner
 
-// MATRICES_OF_GROUP moves to the group's matrices, and ends the sum with its part, which begins at from.
-#define MATRICES_OF_GROUP \
-	a += a0 + (long)(GID(2) / inner) * aouter + (long)(GID(2) % inner) * ainner; \
-	b += b0 + (long)(GID(2) / inner) * bouter + (long)(GID(2) % inner) * binner; \
-	c += c0 + (long)(GID(2) / inner) * couter + (long)(GID(2) % inner) * cinner; \
-	int from = depth < k ? GID(2) * depth : 0; \
-	k = min(k, from + depth)
+// place is where element e of a member's part is in the tile. Tensor cores share out 16×8 elements among the 32 members
+// of a warp; a warp has a quarter of the tile.
+DEVICE int place(int tensor, int e, int *col) {
+	int t = LID(0), warp = t / 32, lane = t % 32, piece = e / 4;
+	*col = tensor ? warp % 2 * 32 + piece % 4 * 8 + lane % 4 * 2 + e % 2 : t % 16 * 4 + e % 4;
+	return tensor ? warp / 2 * 32 + piece / 4 * 16 + lane / 4 + e / 2 % 2 * 8 : t / 16 * 8 + e / 4;
+}
 
-// Grid: tiles(m, n), with the batch in z. Sums are in float32 in any precision.
-KERNEL LAUNCH(GROUP) void product(PRODUCT, int ta, int tb, int precision) {
-	LOCAL float left[DEPTH * STRIP] ALIGNED, right[DEPTH * STRIP] ALIGNED;
-	MATRICES_OF_GROUP;
-	int row = LID(0) / 16 * 8, col = LID(0) % 16 * 4; // of the member's part in the tile
+// multiply computes a product. precision is a constant.
+DEVICE void multiply(int precision, LOCALARG float *left, LOCALARG float *right, PRODUCT) {
+	int tensor = TENSOR_CORES && precision != FLOAT32, i = GID(2) / inner, j = GID(2) % inner, col, row = place(tensor, 0, &col);
 	float part[PART];
 	for (int e = 0; e < PART; e++) part[e] = 0.0f;
-	struct strip ofa = begin(a + (ta ? (long)from * arow : from), arow, ta, GID(0) * TILE, m);
-	struct strip ofb = begin(b + (tb ? from : (long)from * brow), brow, !tb, GID(1) * TILE, n);
-	fetch(&ofa, k - from);
-	fetch(&ofb, k - from);
-	for (; from < k; from += DEPTH) {
+	a += a0 + (long)i * aouter + (long)j * ainner;
+	b += b0 + (long)i * bouter + (long)j * binner;
+	c += c0 + (long)i * couter + (long)j * cinner;
+	struct strip ofa = begin(a, arow, ta, GID(0) * TILE, m), ofb = begin(b, brow, !tb, GID(1) * TILE, n);
+	fetch(&ofa, k);
+	fetch(&ofb, k);
+	for (int from = 0; from < k; from += DEPTH) {
 		put(precision, &ofa, left, arow);
 		put(precision, &ofb, right, brow);
 		BARRIER();
@@ -103,34 +126,51 @@ KERNEL LAUNCH(GROUP) void product(PRODUCT, int ta, int tb, int precision) {
 			fetch(&ofa, k - from - DEPTH);
 			fetch(&ofb, k - from - DEPTH);
 		}
-		// A part that is outside of the matrix needs nothing, and tiles of attention mostly are.
-		int deep = row < ofa.rows ? min(DEPTH, k - from) : 0;
+		// A part that is outside of the matrix needs nothing, and tiles of attention mostly are. A warp multiplies as a whole.
+		int deep = min(DEPTH, k - from), lane = LID(0) % 32;
+		if (row - (tensor ? lane / 4 : 0) >= ofa.rows) deep = 0;
+		if (tensor) {
+			for (int q = lane % 4; q - lane % 4 < deep; q += 8) {
+				LOCALARG const float *x = left + q * STRIP + row, *w = right + q * STRIP + col - lane % 4 * 2 + lane / 4;
+				float two[4][2];
+				for (int z = 0; z < 4; z++) two[z][0] = w[z * 8], two[z][1] = w[z * 8 + 4 * STRIP];
+				for (int y = 0; y < 2; y++, x += 16) {
+					float four[4] = {x[0], x[8], x[4 * STRIP], x[4 * STRIP + 8]};
+					for (int z = 0; z < 4; z++) multiply_add(precision, part + (y * 4 + z) * 4, four, two[z]);
+				}
+			}
+		} else {
 #pragma unroll 4
-		for (int q = 0; q < deep; q++)
-			for (int e = 0; e < PART; e++) part[e] += left[q * STRIP + row + e / 4] * right[q * STRIP + col + e % 4];
+			for (int q = 0; q < deep; q++)
+				for (int e = 0; e < PART; e++) part[e] += left[q * STRIP + row + e / 4] * right[q * STRIP + col + e % 4];
+		}
 		BARRIER();
 	}
-	row += GID(0) * TILE;
-	col += GID(1) * TILE;
 	for (int e = 0; e < PART; e++) {
-		if (row + e / 4 >= m || col + e % 4 >= n) continue;
-		GLOBAL float *to = c + (long)(row + e / 4) * crow + col + e % 4;
+		row = GID(0) * TILE + place(tensor, e, &col);
+		col += GID(1) * TILE;
+		if (row >= m || col >= n) continue;
+		GLOBAL float *to = c + (long)row * crow + col;
 		*to = beta == 0.0f ? alpha * part[e] : alpha * part[e] + beta * *to;
 	}
 }
 
-// add_parts sets c to the sum of the parts of a product, plus beta·c. Grid: quads(rows, cols).
-KERNEL LAUNCH(GROUP) void add_parts(GLOBAL float *c, int c0, int crow, float beta, GLOBAL const float *partial, int parts, int rows, int cols) {
-	QUAD_OF_MATRIX;
-	int is_aligned = (cols | c0 | crow) % 4 == 0;
-	quad s = ZEROS;
-	c += c0 + (long)row * crow;
-	if (beta != 0.0f) s = read_quad(c, col, cols, is_aligned);
-	EACH_OF_QUAD s.e[e] *= beta;
-#pragma unroll 8
-	for (int p = 0; p < parts; p++) {
-		quad v = READ(AT(partial + (long)p * rows * cols));
-		EACH_OF_QUAD s.e[e] += v.e[e];
-	}
-	write_quad(c, col, cols, is_aligned, s);
+// Grid: tiles(m, n), with the batch in z.
+KERNEL LAUNCH(GROUP) void product(PRODUCT) {
+	LOCAL float left[DEPTH * STRIP] ALIGNED, right[DEPTH * STRIP] ALIGNED;
+	multiply(FLOAT32, left, right, GIVEN);
 }
+
+// The same with factors that are rounded; sums are in float32.
+#if TENSOR_CORES
+KERNEL LAUNCH(GROUP) void product_tf32(PRODUCT) {
+	LOCAL float left[DEPTH * STRIP] ALIGNED, right[DEPTH * STRIP] ALIGNED;
+	multiply(TF32, left, right, GIVEN);
+}
+#endif
+#if TENSOR_CORES || defined(__OPENCL_VERSION__)
+KERNEL LAUNCH(GROUP) void product_bf16(PRODUCT) {
+	LOCAL float left[DEPTH * STRIP] ALIGNED, right[DEPTH * STRIP] ALIGNED;
+	multiply(BF16, left, right, GIVEN);
+}
+#endif

@@ -52,24 +52,7 @@ def compiled(text: str, capability: int) -> str:
     print(output("ProgramLog"), end="", file=sys.stderr)
     if failed:
         sys.exit(f"the kernels do not compile for compute capability {capability / 10}")
-    return "".join(map(mark_written_parameters, re.split(r"(?=\.visible \.entry )", output("PTX"))))
-
-
-def mark_written_parameters(kernel: str) -> str:
-    """The PTX of a kernel, with the comment `// written` behind each pointer through which it may store.
-
-    The helper program orders the launches of a graph by these comments. An address is followed back through all
-    instructions that compute it, in any order, so a parameter may be marked needlessly, but none is missed.
-    """
-    sources: dict[str, set[str]] = {}
-    for target, operands in re.findall(r"^\s*(?!ld\.global)\S+\s+(%rd\d+), (.*);", kernel, re.MULTILINE):
-        sources.setdefault(target, set()).update(re.findall(r"%rd\d+|\w+_param_\d+", operands))
-    reached: set[str] = set()
-    frontier = set(re.findall(r"\sst\.\S+\s+\[(%rd\d+)", kernel))
-    while frontier:
-        reached |= frontier
-        frontier = {source for name in frontier for source in sources.get(name, ())} - reached
-    return re.sub(r"\.param \.u64 (\w+),?", lambda m: m[0] + " // written" * (m[1] in reached), kernel)
+    return output("PTX")
 
 
 def assemble(ptx: str, capability: int) -> list[str]:
