@@ -18,15 +18,15 @@ const (
 	assumedTimePerByte = 3 * time.Nanosecond
 )
 
-// saver writes the checkpoints of a loop, and skips those for which there is no time. Once it has skipped one, it keeps the weights of
-// the best epoch, and writes them with the next checkpoint, or after a divergence.
+// saver writes the checkpoints of a loop, and skips those for which there is no time. It also keeps the weights of the best epoch, and
+// writes them whenever the worker might otherwise not get them: after a skipped checkpoint, within an epoch, and after a divergence.
 type saver struct {
 	Options
-	dir      *checkpoint.Dir
-	weights  *nn.Params
-	describe func(Position) (*checkpoint.Checkpoint, error)
-	best     bestEpoch
-	perEpoch int
+	dir              *checkpoint.Dir
+	weights          *nn.Params
+	describe         func(Position) (*checkpoint.Checkpoint, error)
+	best             bestEpoch
+	perEpoch, epochs int
 
 	started    time.Time
 	spent      time.Duration // on saving, since started
@@ -43,13 +43,14 @@ func newSaver(o Options, dir *checkpoint.Dir, weights *nn.Params, describe func(
 
 // attachTo sets the hooks of a loop.
 func (s *saver) attachTo(l *Loop) {
-	l.Checkpoint = s.save
-	size := s.weights.Count() * bytesPerWeight
-	if needsEveryEpoch := s.BestEpoch != nil && s.BestEpoch.Goal == ""; needsEveryEpoch || size <= smallCheckpoint {
+	l.Checkpoint, l.Diverged = s.save, s.saveBestEpoch
+	s.perEpoch, s.epochs = l.StepsPerEpoch, l.Epochs
+	if needsEveryEpoch := s.BestEpoch != nil && s.BestEpoch.Goal == ""; needsEveryEpoch {
 		return
 	}
-	s.expected, s.perEpoch = time.Duration(size)*assumedTimePerByte, l.StepsPerEpoch
-	l.SkipCheckpoint, l.Diverged = s.skip, s.saveBestEpoch
+	if size := s.weights.Count() * bytesPerWeight; size > smallCheckpoint {
+		s.expected, l.SkipCheckpoint = time.Duration(size)*assumedTimePerByte, s.skip
+	}
 	report := l.Report
 	l.Report = func(step int64, metrics map[string]float64) error {
 		s.best.observe(metrics)
@@ -63,12 +64,17 @@ func (s *saver) skip(at Position) (skip bool, err error) {
 	// The training may end at any moment, so there must be time for its last checkpoint, too.
 	skip = (s.spent+2*s.expected)*savingShare > now.Sub(s.started)
 	s.hasSkipped = s.hasSkipped || skip
-	// An epoch that is saved in full is kept as well, because the worker pauses between large uploads and may miss it.
-	if s.best.endEpoch() && s.hasSkipped {
-		err = s.best.keep(at.Steps(s.perEpoch))
-		s.spent += s.Now().Sub(now)
-	}
+	err = s.endEpoch(at)
+	s.spent += s.Now().Sub(now)
 	return skip, err
+}
+
+// endEpoch keeps the weights if the epoch is the best so far. A second call for the same epoch does nothing.
+func (s *saver) endEpoch(at Position) error {
+	if isLast := at.Epoch > s.epochs; !s.best.endEpoch() || isLast {
+		return nil
+	}
+	return s.best.keep(at.Steps(s.perEpoch))
 }
 
 // save writes a checkpoint. The best epoch comes first, because an attempt that resumes from the checkpoint could not recover it.
@@ -77,15 +83,20 @@ func (s *saver) save(at Position) error {
 	defer func() { s.spent += s.Now().Sub(began) }()
 	endsEpoch := at.Done == 0
 	if endsEpoch {
-		s.best.endEpoch() // skip is not called for the last epoch
+		if err := s.endEpoch(at); err != nil {
+			return err
+		}
 	}
 	c, err := s.describe(at)
 	if err != nil {
 		return err
 	}
 	describing := s.Now().Sub(began)
-	if err := s.best.writeIfBefore(c, s.dir.Identity); err != nil {
-		return err
+	// The worker uploads only the newest checkpoint, so one that a stop saves often displaces that of the epoch before.
+	if s.hasSkipped || !endsEpoch {
+		if err := s.best.writeIfBefore(c, s.dir.Identity); err != nil {
+			return err
+		}
 	}
 	writingBegan := s.Now()
 	if err := s.dir.Save(c); err != nil {

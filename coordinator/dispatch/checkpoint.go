@@ -33,7 +33,7 @@ func (s *State) onCheckpointed(now time.Time, e CheckpointSaved) error {
 		if isRepeated {
 			return nil
 		}
-		isLate = last.Attempt == c.Attempt && last.Step > c.Step
+		isLate = sw.policy.HasBuiltinTrainer && last.Attempt == c.Attempt && last.Step > c.Step // a script's steps may start again
 	}
 
 	if !isLate {

@@ -38,7 +38,7 @@ func (s *State) finalizeTrialRecord(sw *sweep, t *sweeps.Trial) {
 		withholdBestValues(t, p.Objective) // as in Optuna, such a trial is never the best
 		return
 	}
-	if p.HasBuiltinTrainer && t.Outcome.Class == sweeps.ClassStopped {
+	if wasCutShort := t.Outcome.Class == sweeps.ClassStopped || p.TrainTime > 0; wasCutShort && p.HasBuiltinTrainer {
 		return // it has saved within an epoch, and those weights were never evaluated
 	}
 	// A script that saves its model and then reports its score leaves a checkpoint without a value.
