@@ -30,10 +30,10 @@ func (s *State) onCheckpointed(now time.Time, e CheckpointSaved) error {
 		becameUnclear := c.ValueAmbiguous && !last.ValueAmbiguous
 		addsScore := last.Attempt == c.Attempt && math.IsNaN(last.Value) && (!math.IsNaN(c.Value) || becameUnclear)
 		isRepeated := last.Digest == c.Digest && !addsScore // it may also be the one that the attempt began with
-		if isRepeated {
+		isLate = last.Attempt == c.Attempt && last.Step > c.Step
+		if isRepeated || (isLate && !sw.policy.HasBuiltinTrainer) {
 			return nil
 		}
-		isLate = sw.policy.HasBuiltinTrainer && last.Attempt == c.Attempt && last.Step > c.Step // a script's steps may start again
 	}
 
 	if !isLate {
