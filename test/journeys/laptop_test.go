@@ -44,10 +44,10 @@ func TestALaptopChangesNetworks(t *testing.T) {
 	laptop.ok("swath run sweep.yaml --slots 1")
 	l.checkResults("lr-search")
 
-	// The link of swath up opens the dashboard.
-	up := laptop.ok("swath up gpu1 --slots 1 --binary ~/bin/swath").WantStderr(t, "dashboard: ")
+	// Without a terminal, swath up prints no key, and refers to swath ui for it.
+	laptop.ok("swath up gpu1 --slots 1 --binary ~/bin/swath").WantStderr(t, "dashboard: ", "swath ui")
 	laptop.write("browser.py", browser)
-	link := regexp.MustCompile(`http://\S+`).FindString(up.Err)
+	link := laptop.start("swath ui --no-browser").AwaitStdout(`http://\S+`)
 	laptop.ok("python3 ~/browser.py "+link+" /api/sweeps").WantStdout(t, "200 ", "lr-search")
 
 	laptop.rename("laptop.local")

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/cookiejar"
 	"os"
 	"path/filepath"
 	"slices"
@@ -61,14 +62,15 @@ func (c *contest) checkScores(printed string) {
 	compared := c.swath("compare", "s", "--metric", "acc", "--json").Want(c.t, 0).Out
 	ui := harness.Start(c.t, "ui", "--no-browser", "--home", filepath.Join(c.dir, "home"), "--http", "127.0.0.1:0")
 	defer ui.Stop()
-	api := strings.TrimSuffix(ui.AwaitStdout(`(http://\S+)`), "/") + "/api/sweeps/s"
+	browser, address := c.logIn(ui.AwaitStdout(`(http://\S+)`))
+	api := address + "/api/sweeps/s"
 	outputs := map[string][]scoredWinner{
 		"status":      status.winners(),
 		"compare":     decodeLines[struct{ Rows []scoredWinner }](c.t, compared)[0].Rows,
-		"GET /best":   decodeLines[[]scoredWinner](c.t, c.get(api+"/best"))[0],
-		"GET /answer": decodeLines[scoredSummary](c.t, c.get(api+"/answer"))[0].winners(),
+		"GET /best":   decodeLines[[]scoredWinner](c.t, c.get(browser, api+"/best"))[0],
+		"GET /answer": decodeLines[scoredSummary](c.t, c.get(browser, api+"/answer"))[0].winners(),
 	}
-	for _, s := range decodeLines[struct{ Standings analysis.Standings }](c.t, c.get(api+"/answer?labelled=true"))[0].Standings.Leaders {
+	for _, s := range decodeLines[struct{ Standings analysis.Standings }](c.t, c.get(browser, api+"/answer?labelled=true"))[0].Standings.Leaders {
 		if s.Place == 0 {
 			outputs["the leaderboard"] = append(outputs["the leaderboard"], scoredWinner{s.BestTrial, s.Score})
 		}
@@ -111,8 +113,25 @@ func (c *contest) checkScores(printed string) {
 	}
 }
 
-func (c *contest) get(url string) string {
-	r, err := http.Get(url) //nolint:noctx // of this test's own server
+// logIn opens the link of `swath ui` as a browser does. The link has a key, except on Linux, which recognizes the owner without one.
+func (c *contest) logIn(link string) (browser *http.Client, address string) {
+	address, key, hasKey := strings.Cut(link, "#key=")
+	address = strings.TrimSuffix(address, "/")
+	jar, _ := cookiejar.New(nil) // it cannot fail without options
+	browser = &http.Client{Jar: jar}
+	if !hasKey {
+		return browser, address
+	}
+	r, err := browser.Post(address+"/api/login", "application/json", strings.NewReader(`{"key": "`+key+`"}`)) //nolint:noctx // of this test's own server
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	_ = r.Body.Close() // a refusal fails the next request
+	return browser, address
+}
+
+func (c *contest) get(browser *http.Client, url string) string {
+	r, err := browser.Get(url) //nolint:noctx // of this test's own server
 	if err != nil {
 		c.t.Fatal(err)
 	}
