@@ -44,8 +44,8 @@ func TestALaptopChangesNetworks(t *testing.T) {
 	laptop.ok("swath run sweep.yaml --slots 1")
 	l.checkResults("lr-search")
 
-	// Without a terminal, swath up prints no key, and refers to swath ui for it.
-	laptop.ok("swath up gpu1 --slots 1 --binary ~/bin/swath").WantStderr(t, "dashboard: ", "swath ui")
+	// On macOS the dashboard needs its key, which swath up prints only on a terminal.
+	laptop.ok("swath up gpu1 --slots 1 --binary ~/bin/swath").WantStderr(t, "dashboard: ")
 	laptop.write("browser.py", browser)
 	link := laptop.start("swath ui --no-browser").AwaitStdout(`http://\S+`)
 	laptop.ok("python3 ~/browser.py "+link+" /api/sweeps").WantStdout(t, "200 ", "lr-search")
