@@ -25,7 +25,7 @@ step_scripts() {
 	needs shellcheck shellcheck
 	# The check starts at the entry point, so that it sees the variables that the files share.
 	shellcheck --external-sources --check-sourced .ci/run
-	shellcheck bench/gpu/test.sh
+	shellcheck bench/gpu/test.sh test/ledger/test.sh
 	for file in .ci/*.sh; do
 		if ! grep -qxF "source $file" .ci/run; then
 			say ".ci/run does not read $file"
@@ -34,6 +34,7 @@ step_scripts() {
 	done
 	bin=$(actionlint_path)
 	"$bin" .github/workflows/*.yml
+	test/ledger/test.sh
 }
 
 step_proto() {

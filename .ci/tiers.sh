@@ -45,6 +45,30 @@ owner_of() {
 	esac
 }
 
+# packages_of STEP prints regular expressions for the packages whose Go tests a step compiles. The files of a package share helpers, so a step depends on
+# all of them. It prints "everything" for a step that reads all files, or might. `.ci/run green` trusts this list: if you give a step another
+# package, add it here.
+packages_of() {
+	case $1 in
+	install | quickstart | release | wheel | optuna | callbacks | browser | wine) ;;
+	e2e | faults | frameworks | inputs | journeys | kubernetes) say "./test/$1" ;;
+	system) say ./test/system ./test/journeys ;;
+	lab | network) say ./test/system ;;
+	gridengine | ray) say ./test/schedulers ;;
+	upgrade) say ./test/faults ;;
+	seeds) say ./test/faults ./coordinator/dispatch ;;
+	sim) say ./coordinator/dispatch ;;
+	crash) say ./coordinator/api ;;
+	sequences) say ./test/smoke ;;
+	statistics) say ./results/calibration ;;
+	slow) slow_packages ;;
+	race) race_packages && say ./sweeps/spec ./test/smoke ;;
+	macos) say ./test/{smoke,journeys} ./worker/{capacity,keeper,loggers} ;;
+	gpu) say ./trainer './trainer/.*' ./cli/clustercmd ./test/e2e ;;
+	*) say everything ;;
+	esac
+}
+
 go_test_pattern='^func (Test|Fuzz)[A-Za-z0-9_]*\([a-z_]+ \*testing\.[TF]\)'
 
 # test_files prints all files that have tests.
