@@ -2,9 +2,7 @@ package worker
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -74,31 +72,11 @@ func (at *attempt) obstacleToOutputs(dir string, entries sweeps.Outputs, size in
 	case at.task.NeedsView():
 		return ""
 	}
-	problem, err := at.tryView(dir, entries)
-	if err != nil {
-		problem = err.Error()
-	}
-	problem, _, _ = strings.Cut(problem, "; hint: ")
-	return problem
-}
-
-// tryView builds a view in which no script runs, and describes a search of the script that would miss files there; empty for none.
-func (at *attempt) tryView(dir string, entries sweeps.Outputs) (problem string, err error) {
-	scratch, err := os.MkdirTemp(at.dir, "view-")
-	if err != nil {
-		return "", err
-	}
-	defer func() { err = errors.Join(err, fileio.RemoveTree(scratch)) }()
-	store := filepath.Join(scratch, "store")
-	if err := os.Mkdir(store, 0o755); err != nil {
-		return "", err
-	}
 	project := at.viewProject(dir)
 	project.Outputs = entries
-	v, err := view.Create(filepath.Join(scratch, "view"), project, store, "")
-	if err != nil {
-		return "", err
+	if err := view.Check(at.dir, project, at.searchableText()); err != nil {
+		problem, _, _ := strings.Cut(err.Error(), "; hint: ")
+		return problem
 	}
-	text := at.searchableText()
-	return cmp.Or(describeLinkedSubdirs(text, v.PartialDirs), describeIncompleteSearch(text, v.Dir(), dir)), nil
+	return ""
 }

@@ -1,8 +1,6 @@
 package sweepfile
 
 import (
-	"errors"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -12,6 +10,7 @@ import (
 	"swath/sweeps/spec"
 	"swath/worker/code"
 	"swath/worker/outputpaths"
+	"swath/worker/view"
 )
 
 // addOutputs makes a draft give each trial its own outputs. source is the draft's file so far. typed is its command line, and earlier the
@@ -38,9 +37,14 @@ func (a *Loader) addOutputs(draft *spec.Draft, source []byte, dir string, typed 
 	if len(proposal.Entries) == 0 {
 		return
 	}
-	if err := checkLinks(a.Config.Home); err != nil {
+	script, text := code.Open(dir, code.CommandWords(dir, task)), ""
+	if draft.Config == "" { // with a config file, trials run among links anyway
+		text = view.SearchableText(script, task, trials...)
+	}
+	project := view.Project{Dir: dir, Root: code.RepositoryOf(dir), Files: script.Files(), Outputs: proposal.Entries}
+	if err := view.Check(nearestDir(a.Config.Home), project, text); err != nil {
 		draft.Outputs.IsDisabled = true
-		a.Warn("trials may overwrite your files in %s, because `outputs` cannot work here: %s", proposal.Entries[0], sweeps.BreakMessageIntoLines(err.Error()))
+		a.Warn("trials share %s, and their models are not stored, because `outputs` cannot work here: %s", proposal.Entries[0], sweeps.BreakMessageIntoLines(err.Error()))
 	}
 }
 
@@ -79,16 +83,10 @@ func (f *File) firstParams() (trials []sweeps.Params) {
 	return trials
 }
 
-// checkLinks returns an error if the views in a swath home, which need not exist yet, cannot have symbolic links.
-func checkLinks(homeDir string) error {
-	for !fileio.IsDir(homeDir) && homeDir != filepath.Dir(homeDir) {
-		homeDir = filepath.Dir(homeDir)
+// nearestDir returns a directory, or its nearest parent that exists.
+func nearestDir(dir string) string {
+	for !fileio.IsDir(dir) && dir != filepath.Dir(dir) {
+		dir = filepath.Dir(dir)
 	}
-	link := filepath.Join(homeDir, ".link-"+string(NewSweepID()))
-	err := fileio.Symlink(".", link)
-	_ = os.Remove(link) // after an error, there is none
-	if errors.Is(err, fileio.ErrNoSymlinks) || errors.Is(err, fileio.ErrVolumeWithoutSymlinks) {
-		return err
-	}
-	return nil
+	return dir
 }

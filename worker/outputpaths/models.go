@@ -85,18 +85,23 @@ func nameWithDir(path string) string {
 }
 
 // newestModel returns the newest model at or below a path, except inputs and the files of datasets; empty for none.
-func (p Project) newestModel(root string) (newest string) {
+func (p Project) newestModel(root string) string {
+	return p.searchModels(root, fileio.Contains(root, p.Dir))
+}
+
+// searchModels is [Project.newestModel]. isBlind says that nothing shows that the script writes a file there, so there may be datasets.
+func (p Project) searchModels(root string, isBlind bool) (newest string) {
 	if IsModel(root) && fileio.IsFile(root) && !slices.Contains(p.Inputs, root) {
 		return root
 	}
 	search := code.Search{Roots: []string{root}, Links: true}
 	var tracked map[string]bool
-	if fileio.Contains(root, p.Dir) { // nothing says that the script writes a file there, and there may be datasets
+	if isBlind {
 		search.Since, tracked = time.Now(), code.UneditedFiles(root)
 	}
 	search.Run(func(l code.Listing) {
 		isInputDir := l.Dir != root && slices.Contains(p.Inputs, l.Dir)
-		if isInputDir || (tracked != nil && command.IsDataName(strings.TrimPrefix(l.Dir, root))) {
+		if isInputDir || (isBlind && command.IsDataName(p.name(l.Dir))) {
 			return
 		}
 		for _, e := range l.Files {
@@ -105,12 +110,32 @@ func (p Project) newestModel(root string) (newest string) {
 				continue
 			}
 			// In a place that the script names, a fetched model counts, because trials would replace it.
-			if at := modTime(file); at.After(modTime(newest)) && (tracked == nil || !isFetched(at)) {
+			if at := modTime(file); at.After(modTime(newest)) && (!isBlind || !isFetched(at)) {
 				newest = file
 			}
 		}
 	})
 	return newest
+}
+
+// modelsBesideWorkDir returns the newest model of each directory of the repository that lies beside the working directory, or beside one of its
+// parents. Such a directory may be another project's, so it counts only if the script has a path through it, and does not read it as an input.
+func (p Project) modelsBesideWorkDir() (models []string) {
+	isInPath := func(dir string) bool {
+		return regexp.MustCompile(`(?:/|[,/] *["'])` + regexp.QuoteMeta(strings.ToValidUTF8(filepath.Base(dir), "")) + `["'/]`).MatchString(p.allText)
+	}
+	var places []string
+	for own := p.Dir; own != p.Root && fileio.Contains(p.Root, own); own = filepath.Dir(own) {
+		places = append(places, filesIn(filepath.Dir(own), func(dir string) bool { return dir != own && fileio.IsDir(dir) && isInPath(dir) })...)
+	}
+	for _, place := range places {
+		model := p.searchModels(place, true)
+		isInput := func(input string) bool { return fileio.Contains(p.absolutePath(input), model) }
+		if model != "" && !slices.ContainsFunc(p.NamedInputs(), isInput) {
+			models = append(models, model)
+		}
+	}
+	return models
 }
 
 // modTime returns the time of a file's last change; zero if there is no such file.

@@ -73,6 +73,8 @@ func (p Project) Propose(earlier *Project) (proposal Proposal) {
 	if models == nil && searchesProject {
 		if model := p.newestModel(p.Dir); model != "" {
 			models = []string{model}
+		} else {
+			models = p.modelsBesideWorkDir()
 		}
 	}
 	if models != nil {

@@ -1,6 +1,6 @@
 //go:build unix
 
-package worker
+package view
 
 import (
 	"errors"
@@ -11,10 +11,10 @@ import (
 
 func TestSearchesThatMeetTheLinksOfAView(t *testing.T) {
 	t.Parallel()
-	project, view := t.TempDir(), t.TempDir()
+	project, viewDir := t.TempDir(), t.TempDir()
 	if err := errors.Join(
 		os.MkdirAll(filepath.Join(project, "wavs", "a"), 0o755), os.WriteFile(filepath.Join(project, "wavs", "1.wav"), nil, 0o644),
-		os.Symlink(filepath.Join(project, "wavs"), filepath.Join(view, "wavs")),
+		os.Symlink(filepath.Join(project, "wavs"), filepath.Join(viewDir, "wavs")),
 	); err != nil {
 		t.Fatal(err)
 	}
@@ -30,6 +30,8 @@ func TestSearchesThatMeetTheLinksOfAView(t *testing.T) {
 		"D=wavs\nfind \"$D\" | sort":                                 true,
 		`run(["find", "wavs", "-name", "*.wav"])`:                    true,
 
+		`Path('.').rglob('*.py')`:                              false,
+		`Path.cwd().glob("**/last*.pt")`:                       false,
 		`Path('wavs').rglob('*.wav')`:                          false,
 		`os.walk('.', followlinks=True)`:                       false,
 		`glob.glob('**/*.wav', recursive=True)`:                false,
@@ -42,7 +44,7 @@ func TestSearchesThatMeetTheLinksOfAView(t *testing.T) {
 		`print("cannot find wavs")`:                            false,
 		`find . -name '*.pyc' -delete`:                         false,
 	} {
-		if got := describeIncompleteSearch(text, view, project); (got != "") != want {
+		if got := DescribeIncompleteSearch(text, viewDir, project); (got != "") != want {
 			t.Errorf("%s: the warning is %q", text, got)
 		}
 	}
