@@ -18,3 +18,14 @@ func TestTheFirstOfATrialsEqualEpochsIsItsBest(t *testing.T) {
 		}
 	}
 }
+
+func TestATiedEpochKeepsItsTrialsPlace(t *testing.T) {
+	sw := &sweeps.Sweep{}
+	for _, c := range []struct{ index, step int64 }{{0, 5}, {1, 5}, {0, 2}, {0, 7}} {
+		kept := sweeps.KeptCheckpoint{Index: c.index, Checkpoint: sweeps.Checkpoint{Step: c.step, Value: 0.1}}
+		addToBestCheckpoints(sw, Policy{CheckpointRetention: sweeps.Retention{Best: 2}}, kept)
+	}
+	if len(sw.Best) != 2 || sw.Best[0].Index != 0 || sw.Best[0].Step != 2 {
+		t.Errorf("the best checkpoints are %+v, want step 2 of trial 0 first", sw.Best)
+	}
+}

@@ -122,25 +122,19 @@ func addToBestCheckpoints(sw *sweeps.Sweep, p Policy, c sweeps.KeptCheckpoint) {
 	if p.CheckpointRetention.Best == 0 || math.IsNaN(c.Value) || math.IsInf(c.Value, 0) {
 		return
 	}
-	better := func(a, b float64) bool { // of equal ones the earlier is kept
-		if p.Goal == sweeps.Maximize {
-			return a > b
-		}
-		return a < b
-	}
 	best := slices.Clone(sw.Best)
 	if i := slices.IndexFunc(best, func(k sweeps.KeptCheckpoint) bool { return k.Index == c.Index }); i >= 0 {
-		if c.Value == best[i].Value && c.Step < best[i].Step { // a trial's result is its first best epoch, which may arrive late
+		if !c.IsBetterEpoch(best[i].Checkpoint, p.Goal) {
+			return
+		}
+		if c.Value == best[i].Value { // the trial keeps its place among those that tie with it
 			best[i] = c
 			sw.Best = best
 			return
 		}
-		if !better(c.Value, best[i].Value) {
-			return
-		}
 		best = slices.Delete(best, i, i+1)
 	}
-	at := slices.IndexFunc(best, func(k sweeps.KeptCheckpoint) bool { return better(c.Value, k.Value) })
+	at := slices.IndexFunc(best, func(k sweeps.KeptCheckpoint) bool { return p.Goal.Better(c.Value, k.Value) }) // of equal ones the earlier is kept
 	if at < 0 {
 		at = len(best)
 	}

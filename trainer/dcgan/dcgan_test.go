@@ -626,7 +626,7 @@ func TestLoaderInterleavesPlanes(t *testing.T) {
 	d := &data.Dataset{Name: "test", Channels: 3, Height: 1, Width: 2, Mean: []float64{.5, .5, .5}, Std: []float64{.5, .5, .5},
 		Train: data.Split{Images: []uint8{0, 255, 51, 204, 102, 153}, Labels: []int{0}}}
 	dst := make([]float32, 6)
-	if err := (&loader{data: d}).fill(dst, d.Train, []int{0}); err != nil {
+	if err := fillImages(dst, d, d.Train, []int{0}); err != nil {
 		t.Fatal(err)
 	}
 	for i, want := range []float32{-1, -0.6, -0.2, 1, 0.6, 0.2} {

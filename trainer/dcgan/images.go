@@ -27,10 +27,7 @@ func Open(ctx context.Context, c *Config, dir string) (*data.Dataset, error) {
 	return d, nil
 }
 
-// loader fills batches of NHWC images from a dataset, whose images are stored as planes.
-type loader struct{ data *data.Dataset }
-
-// fill copies the images idx of a split to the beginning of dst.
-func (l *loader) fill(dst []float32, s data.Split, idx []int) error {
-	return trainer.FillInParallel(l.data.FillInterleavedBatch, dst[:len(idx)*l.data.ImageLen()], s, idx)
+// fillImages copies the images idx of a split to the beginning of dst, in the order NHWC. A dataset stores them as planes.
+func fillImages(dst []float32, d *data.Dataset, s data.Split, idx []int) error {
+	return trainer.FillInParallel(d.FillInterleavedBatch, dst[:len(idx)*d.ImageLen()], s, idx)
 }

@@ -32,8 +32,7 @@ func newQualityMeter(m *Model, d *data.Dataset) (*qualityMeter, error) {
 		return nil, nil
 	}
 	images := make([]float32, n*d.ImageLen())
-	l := loader{data: d}
-	if err := l.fill(images, d.Test, d.BalancedIndices(d.Test, n)); err != nil {
+	if err := fillImages(images, d, d.Test, d.BalancedIndices(d.Test, n)); err != nil {
 		return nil, err
 	}
 	q := &qualityMeter{model: m, latents: make([]float32, n*c.LatentDim), batch: c.BatchSize * c.LatentDim}

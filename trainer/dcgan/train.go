@@ -31,7 +31,7 @@ type Options = trainer.Options
 // error.
 func Train(ctx context.Context, m *Model, d *data.Dataset, rec Recorder, o Options) error {
 	c := &m.Config
-	r := &run{model: m, loader: loader{data: d}, perEpoch: d.Train.Len() / c.BatchSize, history: trainer.History{Sink: rec.Report}}
+	r := &run{model: m, data: d, perEpoch: d.Train.Len() / c.BatchSize, history: trainer.History{Sink: rec.Report}}
 	if r.perEpoch == 0 {
 		return fmt.Errorf("%d training images do not fill a batch of %d", d.Train.Len(), c.BatchSize)
 	}
@@ -62,7 +62,7 @@ func Train(ctx context.Context, m *Model, d *data.Dataset, rec Recorder, o Optio
 // run is the state of a training between its steps.
 type run struct {
 	model    *Model
-	loader   loader
+	data     *data.Dataset
 	perEpoch int           // steps in an epoch
 	quality  *qualityMeter // nil if there is no swd
 	pictures *pictureWriter
@@ -77,12 +77,12 @@ type run struct {
 // startStep starts to train on batch i of an epoch. The step's loss is that of the discriminator.
 func (r *run) startStep(epoch, i int) trainer.FinishStep {
 	c := &r.model.Config
-	d := r.loader.data
+	d := r.data
 	if r.epoch != epoch {
 		r.epoch, r.order = epoch, data.ShuffledOrder(d.Train.Len(), c.Seed, uint64(epoch))
 	}
 	idx := r.order[i*c.BatchSize : (i+1)*c.BatchSize]
-	wait := r.model.startStep(func() error { return r.loader.fill(r.model.RealBatch(), d.Train, idx) })
+	wait := r.model.startStep(func() error { return fillImages(r.model.RealBatch(), d, d.Train, idx) })
 	return func(since time.Time) (float64, error) {
 		result, err := wait()
 		if err != nil {
