@@ -72,7 +72,8 @@ func TestAnInterruptedTrialGetsNoSecondChance(t *testing.T) {
 	for message, attempts := range map[string]int{
 		"killed by SIGTERM": 1,
 		"killed by SIGINT":  1,
-		"killed by SIGKILL (by the kernel's out-of-memory killer, or by kill -9)": 1,
+		"killed by SIGKILL (by the kernel's out-of-memory killer, or by kill -9)": 2,
+		"exit code 137":                  2,
 		"exit code 143":                  1,
 		"exit code 1: KeyboardInterrupt": 1,
 		"killed by SIGSEGV":              2,
