@@ -37,11 +37,12 @@ func (f *File) cannotReceive(name string) bool {
 	}
 	names := []string{name}
 	unread, _ := invocation.UnreadParams(names)
-	return len(program.ParamsWithoutOption(names)) > 0 || (unread != nil && !invocation.MayForwardByNumber(names))
+	mayPassOn := invocation.MayForwardByNumber(names) || program.MayHandOverArguments()
+	return len(program.ParamsWithoutOption(names)) > 0 || (unread != nil && !mayPassOn)
 }
 
 // mustReachScript reports whether the sweep compares the values of a parameter, and only the script can use them. If the source does not
-// even have its name, it may be a counter of repetitions, or a script without a parser may leave its arguments to an installed package.
+// even have its name, it may be a counter of repetitions, or belong to a program that a script without a parser starts.
 func (f *File) mustReachScript(name string) bool {
 	word := regexp.MustCompile(`(?i)\b` + strings.NewReplacer("-", "[-_]", "_", "[-_]").Replace(regexp.QuoteMeta(name)) + `\b`)
 	mayHaveOtherUse := f.Spec.MayBeCounter(name) || f.script().ReadsNoArguments()

@@ -21,6 +21,8 @@ func TestOnlyAProofInTheScriptRefusesASweep(t *testing.T) {
 	for _, c := range []struct{ script, start, parameters, want string }{
 		{"LR = 0.01\n", program, "lr: {values: [0.1, 0.2]}", "not to read lr"},
 		{"LAYERS = 1\n", program, "layers: {values: [1, 2]}", "not to read layers"},
+		{"import os, torch.nn as nn\nfrom numpy import array\n# import argh\nLR = 0.01\n", program, "lr: {values: [0.1, 0.2]}", "not to read lr"},
+		{"import argh\n" + parser + parse, program, "lr: {values: [0.1, 0.2]}", "no option for lr"},
 		{parser + parse, program, "lr: {values: [0.1, 0.2]}", "no option for lr"},
 		{parser + parse, "command: [python, train.py]\n", "dropout: {values: [0.1, 0.2]}", "passes dropout to no program"},
 		{parser + parse, program, "dropout: {min: 0, max: 1}", "min: 0.0, max: 1.0"},
@@ -38,6 +40,9 @@ func TestOnlyAProofInTheScriptRefusesASweep(t *testing.T) {
 		{parser + parse, program, "dropout: {min: 0, max: 2}", ""},
 		{parser + parse, onlyDropout, "dropout: {values: [0.1, 0.2]}, attempt: {values: [1, 2, 3]}", ""},
 		{parser + "from lab import add_options\nadd_options(p)\n" + parse, program, "lr: {values: [0.1, 0.2]}", ""},
+		{"import os, argh\ndef main(lr=0.5): pass\nargh.dispatch_command(main)\n", program, "lr: {values: [0.1, 0.2]}", ""},
+		{"from lab.tools import read\nprint(read().lr)\n", program, "lr: {values: [0.1, 0.2]}", ""},
+		{"import lab\n" + parser + "a, _ = p.parse_known_args()\nprint(lab.read().lr)\n", program, "lr: {values: [0.1, 0.2]}", ""},
 		{"from lab import train\ntrain()\n", program, "lr: {values: [0.1, 0.2]}", ""},
 		{"import wandb\nwandb.init()\nprint(wandb.config.lr)\n", program, "lr: {values: [0.1, 0.2]}", ""},
 	} {

@@ -15,17 +15,20 @@ import (
 // This file handles programs whose source declares no options. Such a program may read the parameters from its environment, or
 // not at all.
 
-const parameterReaders = `(?i)argv|argparse|parser\b|optparse|getopt|docopt|swath|\b(?:wandb|run)\.config\b|hydra|from_cli|absl|\bflags\b|(?:^|[^-\w])cli\b|click|typer|` +
-	`\bfire\b|plac\b|tyro|simple_parsing|draccus|pyrallis|\bgin\b|sacred|optuna|\bray\b|exec\(|runpy|stdin|(?-i:\binput\()|subprocess`
-
 var (
-	// mayReadParams matches a source that could read parameters: from arguments or files, or by running other code. It knows the
-	// usual parsers of arguments, and the words that others mostly have in their names.
-	mayReadParams = lazyregexp.New(`(?i)argv|\bargs\b|argparse|parser|parse_|optparse|getopt|docopt|swath|\b(?:wandb|run)\.config\b|hydra|omegaconf|config|settings|flags|params|` +
-		`\bcli\b|click|typer|\bfire\b|\bplac\b|tyro|gin\b|sacred|mlflow|optuna|\bray\b|exec\(|runpy|stdin|(?-i:\binput\()|subprocess|json|yaml|toml|` +
-		`commandargs|\bimport main\b|\.main\(|\$[@*#\d]|\$\{[@*#\d]`)
-	// pythonMayReadParams is the same for Python. A config file is no way for a parameter to arrive.
-	pythonMayReadParams = lazyregexp.New(parameterReaders)
+	// mayReadParams matches a source in another language than Python that could read parameters: from arguments or files, or by running other code.
+	mayReadParams = lazyregexp.New(`(?i)argv|\bargs\b|argparse|parser|parse_|optparse|getopt|docopt|swath|\b(?:wandb|run)\.config\b|config|settings|flags|params|` +
+		`\bcli\b|mlflow|exec\(|stdin|(?-i:\binput\()|subprocess|json|yaml|toml|commandargs|\.main\(|\$[@*#\d]|\$\{[@*#\d]`)
+	// pythonMayReadParams is the same for Python. A config file is no way for a parameter to arrive. A parser that it lacks costs only a warning.
+	pythonMayReadParams = lazyregexp.New(`(?i)argv|argparse|parser\b|optparse|getopt|docopt|swath|\b(?:wandb|run)\.config\b|hydra|from_cli|absl|\bflags\b|(?:^|[^-\w])cli\b|click|typer|` +
+		`\bfire\b|plac\b|tyro|simple_parsing|draccus|pyrallis|\bgin\b|sacred|optuna|\bray\b|exec\(|runpy|stdin|(?-i:\binput\()|subprocess`)
+	// importedModules matches the module of "from a import b", or the list of "import a, b as c".
+	importedModules = lazyregexp.New(`\bfrom[ \t]+([\w.]+)[ \t]+import\b|\bimport[ \t]+([^\n;]+)`)
+	// passiveModule matches the common modules that never read the command line by themselves. Any other one may.
+	passiveModule = lazyregexp.New(`^(?:__future__|abc|argparse|collections|configparser|contextlib|copy|csv|dataclasses|datetime|enum|functools|gc|glob|gzip|hashlib|io|` +
+		`itertools|json|logging|math|multiprocessing|os|pathlib|pickle|pprint|random|re|shutil|statistics|string|sys|tempfile|time|tomllib|types|typing|warnings|` +
+		`catboost|cv2|datasets|einops|flax|h5py|jax|joblib|keras|lightgbm|matplotlib|numpy|optax|pandas|PIL|scipy|seaborn|sklearn|tensorflow|timm|torch|` +
+		`torchaudio|torchvision|tqdm|transformers|wandb|xgboost|yaml)$`)
 	// fileVariable matches the name of a config file that a source takes from a variable.
 	fileVariable = lazyregexp.New(`environ\.get\(\s*["'](\w+)["']\s*,\s*["']([^"']+\.(?:ya?ml|json|toml|ini|cfg|conf))["']`)
 	// envVariableRead matches the names of variables that a source reads from its environment.
@@ -103,6 +106,25 @@ func ignoresArguments(files []*source, known *regexp.Regexp) bool {
 	return !readsWandbConfig(files) && (anyFileMatches(files, loadsConfig()) || !anyFileMatches(files, namesConfig()))
 }
 
+// importsUnknownModule reports whether Python files import a module whose use of the command line nothing shows.
+func importsUnknownModule(files []*source) bool {
+	for _, s := range files {
+		for _, m := range importedModules().FindAllStringSubmatch(s.code(), -1) {
+			for module := range strings.SplitSeq(m[1]+m[2], ",") {
+				name := identifier().FindString(module)
+				if !strings.HasPrefix(module, ".") && !passiveModule().MatchString(name) && !isOwnModule(name, files) {
+					return true
+				}
+			}
+		}
+	}
+	return false
+}
+
+func isOwnModule(name string, files []*source) bool {
+	return slices.ContainsFunc(files, func(s *source) bool { return s.name == name+".py" || s.name == name+"/__init__.py" })
+}
+
 func readsWandbConfig(files []*source) bool {
 	return anyFileMatches(files, usesWandb()) && anyFileMatches(files, runConfig())
 }
@@ -129,10 +151,8 @@ func anyFileMatches(files []*source, pattern *regexp.Regexp) bool {
 // namesOwnModuleOrFunction reports whether a statement names one of the program's modules, or one of its functions.
 func namesOwnModuleOrFunction(use string, files []*source) bool {
 	return slices.ContainsFunc(identifier().FindAllString(use, -1), func(name string) bool {
-		return slices.ContainsFunc(files, func(s *source) bool {
-			isModule := s.name == name+".py" || s.name == name+"/__init__.py"
-			return isModule || (name != "main" && strings.Contains(s.text, "def "+name+"("))
-		})
+		definesFunction := func(s *source) bool { return name != "main" && strings.Contains(s.text, "def "+name+"(") }
+		return isOwnModule(name, files) || slices.ContainsFunc(files, definesFunction)
 	})
 }
 

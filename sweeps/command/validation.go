@@ -50,6 +50,9 @@ func (p *Program) IsFullyKnown() bool {
 // ReadsNoArguments reports whether the source never looks at the command line.
 func (p *Program) ReadsNoArguments() bool { return p.readsNoArguments }
 
+// MayHandOverArguments reports whether an installed package may read the arguments that the source ignores. A wrapper may keep them from it.
+func (p *Program) MayHandOverArguments() bool { return p.mayImportParser && p.closedWrapper == nil }
+
 // showsAllOptions reports whether the program takes only the options that its source shows.
 func (p *Program) showsAllOptions() bool {
 	return p.overrideOption == nil && (p.rejectsUnknown || (p.style == styleDashed && len(p.options) > 0))
