@@ -79,7 +79,5 @@ func ConfigReader(dir string, task *sweeps.Task, params sweeps.Params) func(file
 
 // isLargeJSON reports whether a file is more likely a dataset than a config.
 func isLargeJSON(dir, file string) bool {
-	const maxGuessedSize = 1 << 20
-	info, err := os.Stat(pathIn(dir, file))
-	return err == nil && info.Size() > maxGuessedSize && strings.EqualFold(filepath.Ext(file), ".json")
+	return strings.EqualFold(filepath.Ext(file), ".json") && isDataset(pathIn(dir, file))
 }

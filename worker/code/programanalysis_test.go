@@ -55,3 +55,21 @@ func TestBooleansAreWrittenInTheLanguageOfTheProgram(t *testing.T) {
 		}
 	}
 }
+
+func TestSourcesOmitOnlyDatasets(t *testing.T) {
+	dir := t.TempDir()
+	large := strings.Repeat("\n", 1<<20+1)
+	files := map[string]string{"train.R": large, "conf.json": "{}", "labels.json": large, "table.csv": large}
+	for name, text := range files {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var names []string
+	for _, source := range Open(dir, []string{"Rscript", "train.R", "conf.json", "labels.json", "table.csv"}).Sources() {
+		names = append(names, source.Name)
+	}
+	if got, want := strings.Join(names, " "), "train.R conf.json"; got != want {
+		t.Errorf("the sources are %s, want %s", got, want)
+	}
+}
