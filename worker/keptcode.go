@@ -31,6 +31,8 @@ type keptCode struct {
 	// obstacle says why the attempt runs the edited code after all; empty if it does not.
 	obstacle      string
 	alwaysWritten map[string]bool // see codePin
+	ownFiles      []string        // likewise
+	unreplaced    []string        // the changed configs that the trial reads in the project, because trials may write them
 	overlay       code.Overlay
 	redirected    []string // the files that the trial certainly gets from the copy
 }
@@ -94,6 +96,10 @@ func (at *attempt) withKeptCode(cmd exec.Command) (exec.Command, error) {
 	cmd.Argv = slices.Clone(cmd.Argv)
 	for _, f := range k.files {
 		file := code.OverlaidFile{Path: filepath.Join(dir, f.Path), Copy: filepath.Join(k.dir, f.Path)}
+		if at.mayBeStateOfTrials(f.Path) {
+			k.unreplaced = append(k.unreplaced, f.Path)
+			file.Copy = ""
+		}
 		files = append(files, file)
 		if at.view != nil || !slices.Contains(k.redirected, f.Path) {
 			continue
@@ -109,11 +115,28 @@ func (at *attempt) withKeptCode(cmd exec.Command) (exec.Command, error) {
 	}
 	cmd.Env = append(slices.Clip(cmd.Env), environ.Prepend(append(os.Environ(), cmd.Env...), "PYTHONPATH", k.overlay.Dir))
 	cmd.Warm = false // a fork would not load the overlay
-	mayBeOwnWrite := func(name string) bool { return at.view == nil && (k.alwaysWritten == nil || k.alwaysWritten[name]) }
-	if !slices.ContainsFunc(k.edited, mayBeOwnWrite) {
+	if !slices.ContainsFunc(k.edited, at.mayBeOwnWrite) {
 		at.editNote.Store(new(at.describeIgnoredEdit()))
 	}
 	return cmd, k.overlay.Create(files)
+}
+
+// mayBeOwnWrite reports whether trials may have made the change of a pinned file. In a view, they write only their copy.
+func (at *attempt) mayBeOwnWrite(name string) bool {
+	k := at.program.kept
+	return at.view == nil && (k.alwaysWritten == nil || k.alwaysWritten[name] || slices.Contains(k.ownFiles, name))
+}
+
+// writesText matches the calls by which Python could save a config file.
+var writesText = lazyregexp.New(`dump\w*\(|\.write\w*\(|\bfile=|(?:Conf|conf|cfg|config)\.save\(|\.to_(?:yaml|json)\(`)
+
+// mayBeStateOfTrials reports whether a changed config may have what earlier trials wrote. A trial that read the pinned text would write it back.
+func (at *attempt) mayBeStateOfTrials(name string) bool {
+	k := at.program.kept
+	if code.IsScript(name) || slices.Contains(k.redirected, name) || !slices.Contains(k.edited, name) || !at.mayBeOwnWrite(name) {
+		return false
+	}
+	return slices.Contains(k.ownFiles, name) || writesText().MatchString(at.agent.provenances.programIn(at, k.dir).Text())
 }
 
 func (at *attempt) describeIgnoredEdit() string {
@@ -131,6 +154,9 @@ func (at *attempt) concludeKeptCode(began time.Time, out sweeps.Outcome, wasEdit
 	isWritten := func(name string) bool { return isWrittenSince(filepath.Join(at.program.dir, name), began) }
 	isUsersEdit := func(name string) bool {
 		path := filepath.Join(at.program.dir, name)
+		if slices.Contains(k.ownFiles, name) || k.overlay.WasWritten(path) {
+			return false
+		}
 		return !isWritten(name) || at.view != nil || (k.isInUse() && k.overlay.WasUsed(path) && !k.overlay.WasBypassed(path))
 	}
 	edits := slices.DeleteFunc(slices.Clone(k.edited), func(name string) bool { return !isUsersEdit(name) })
@@ -140,6 +166,9 @@ func (at *attempt) concludeKeptCode(began time.Time, out sweeps.Outcome, wasEdit
 	}
 	if k.isInUse() && out.Class.FinishesTrial() && slices.ContainsFunc(edits, at.mayHaveReadOriginal) {
 		k.obstacle = "the script did not read it with Python's own functions, or its command replaces PYTHONPATH"
+		if slices.ContainsFunc(edits, func(name string) bool { return slices.Contains(k.unreplaced, name) }) {
+			k.obstacle = "it changed during each earlier trial, as if trials wrote it"
+		}
 		if sweeps.SameCode(at.codeVersionIn(at.program.dir), k.version) {
 			at.program.kept = nil // the script may not use these modules at all
 		}
@@ -160,6 +189,8 @@ func (at *attempt) mayHaveReadOriginal(name string) bool {
 	switch {
 	case gotEditedCopy, isOfOtherTrials, slices.Contains(k.redirected, name):
 		return false
+	case slices.Contains(k.unreplaced, name):
+		return true
 	case filepath.Ext(name) == ".py" || command.LoadsConfig(at.agent.provenances.programIn(at, k.dir).Text(), name): // Python need not open it
 		return !k.overlay.WasUsed("")
 	}

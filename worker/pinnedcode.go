@@ -38,8 +38,9 @@ type codePin struct {
 	hasText     bool
 	lastRenewal time.Time // the latest one that was applied
 	// alwaysWritten are the files that were written during each finished attempt, so that trials may write them, as a wrapper with sed does.
-	// Their change is announced only after an attempt has left them alone.
+	// Their change counts as an edit only after an attempt has left them alone.
 	alwaysWritten     map[string]bool // nil before the first one
+	ownFiles          []string        // the files that an overlay has seen a trial write
 	hasComputedImport bool
 	checkedSources    string // the ID of the sources for which that is known
 	// These count the attempts that have ended, which the coordinator may not know yet when the next one starts.
@@ -129,7 +130,7 @@ func (at *attempt) findKeptCode() *keptCode {
 		return nil
 	}
 
-	kept := &keptCode{edited: modules, alwaysWritten: pin.alwaysWritten}
+	kept := &keptCode{edited: modules, alwaysWritten: pin.alwaysWritten, ownFiles: pin.ownFiles}
 	for _, f := range pin.sources.Files {
 		if f.Role == sweeps.FileOfVersion && code.DigestOf(filepath.Join(dir, f.Path)) != f.Digest {
 			kept.edited = append(kept.edited, f.Path)
@@ -241,9 +242,9 @@ func writePinnedTree(dir string, m mirror.Mirror, files []sweeps.SourceFile) err
 	return os.Rename(m.To, filepath.Join(dir, "tree"))
 }
 
-// recordCodeWrites learns from a finished attempt which of the pinned files trials may write.
-func (at *attempt) recordCodeWrites(began time.Time) {
-	pin := at.codePin()
+// recordCodeWrites learns from an attempt which of the pinned files trials may write, before the next one takes its slot.
+func (at *attempt) recordCodeWrites(began time.Time, out sweeps.Outcome) {
+	pin, kept := at.codePin(), at.program.kept
 	if pin == nil {
 		return
 	}
@@ -251,11 +252,18 @@ func (at *attempt) recordCodeWrites(began time.Time) {
 	defer pin.mu.Unlock()
 	written := map[string]bool{} // a new map, because attempts keep the earlier one
 	for _, f := range pin.sources.Files {
-		if pin.covers(f) && (pin.alwaysWritten == nil || pin.alwaysWritten[f.Path]) && isWrittenSince(filepath.Join(at.program.dir, f.Path), began) {
-			written[f.Path] = true
+		if !pin.covers(f) {
+			continue
+		}
+		path := filepath.Join(at.program.dir, f.Path)
+		written[f.Path] = (pin.alwaysWritten == nil || pin.alwaysWritten[f.Path]) && isWrittenSince(path, began)
+		if kept.isInUse() && kept.overlay.WasWritten(path) && !slices.Contains(pin.ownFiles, f.Path) {
+			pin.ownFiles = append(pin.ownFiles, f.Path)
 		}
 	}
-	pin.alwaysWritten = written
+	if out.OK() { // a crash may precede the write
+		pin.alwaysWritten = written
+	}
 }
 
 func isWrittenSince(path string, since time.Time) bool {

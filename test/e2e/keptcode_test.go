@@ -179,6 +179,34 @@ func TestCodeThatTrialsWriteIsNotKept(t *testing.T) {
 	}
 }
 
+// The third trial leaves the file alone, which does not make the earlier writes an edit.
+func TestAConfigThatTrialsUpdateIsNotKept(t *testing.T) {
+	t.Parallel()
+	script := gatedScript + `    if sys.argv[1] != "3":
+        with open("conf" + ".yaml", "w") as file:
+            json.dump({"number": config + 10}, file)
+`
+	p := newGatedProject(t, runsTrain, map[string]string{"train.py": script})
+	if o := p.runWith(func() {}).Want(t, 0); strings.Contains(o.Err, "earlier version") {
+		t.Error(o.Err)
+	}
+	p.hasLosses("301 312 323 324")
+	p.swath("best", "s")
+}
+
+func TestAConfigEditDuringTheFirstTrialPicksNoWinner(t *testing.T) {
+	t.Parallel()
+	mayWrite := strings.Replace(gatedScript, `== "2"`, `== "1"`, 1)
+	p := newGatedProject(t, runsTrain, map[string]string{"train.py": mayWrite})
+	p.runWith(func() { p.edit("conf.yaml", `{"number": 10}`) })
+	p.hasLosses("301 212 303 304")
+	p.hasNoWinner("the results mix versions of the code")
+
+	p = newGatedProject(t, runsTrain, map[string]string{"train.py": strings.Replace(mayWrite, "file.write(", "str(", 1)})
+	p.runWith(func() { p.edit("conf.yaml", `{"number": 10}`) }).Want(t, 0)
+	p.hasLosses("301 302 303 304")
+}
+
 func TestResumeTakesTheEditForARunningSweep(t *testing.T) {
 	t.Parallel()
 	p := newGatedProject(t, runsTrain, nil)

@@ -21,6 +21,7 @@ type Overlay struct {
 }
 
 // OverlaidFile is a file of an [Overlay]. A trial may write it before it reads it, so the copy counts only while the file stays as it is now.
+// Without a copy, only its writes are recorded.
 type OverlaidFile struct{ Path, Copy string }
 
 // Create creates the overlay's directory.
@@ -47,6 +48,9 @@ func (o Overlay) WasUsed(path string) bool {
 
 // WasBypassed reports whether a process has read the file itself, because it was written after the overlay was created.
 func (o Overlay) WasBypassed(path string) bool { return o.hasRecord("bypassed", path) }
+
+// WasWritten reports whether a process has opened the file for writing.
+func (o Overlay) WasWritten(path string) bool { return o.hasRecord("written", path) }
 
 func (o Overlay) hasRecord(list, path string) bool {
 	paths, _ := os.ReadFile(filepath.Join(o.Dir, list)) // the first entry creates it

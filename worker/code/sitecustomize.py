@@ -42,11 +42,17 @@ def record(name: str, path: str) -> None:
             file.write(os.fsencode(path) + b"\0")
 
 
+def listed_path(file: object) -> str:
+    """Return the real path of a file that the overlay has, and otherwise an empty string."""
+    if not isinstance(file, (str, bytes, os.PathLike)) or os.path.basename(os.fsdecode(file)) not in NAMES:
+        return ""
+    path = os.path.realpath(os.fsdecode(file))
+    return path if path in COPIES else ""
+
+
 def find_copy(file: object) -> str | None:
     """Return the copy that stands for a file, if there is one."""
-    if not isinstance(file, (str, bytes, os.PathLike)) or os.path.basename(os.fsdecode(file)) not in NAMES:
-        return None
-    path = os.path.realpath(os.fsdecode(file))
+    path = listed_path(file)
     copy, modified = COPIES.get(path, ("", ""))
     if not copy:
         return None
@@ -62,7 +68,10 @@ class Open:
 
     def __call__(self, file: object, mode: str = "r", *args: object, **kwargs: object) -> object:
         """Open the copy if the file is only read. The result has the name of the original."""
-        copy = find_copy(file) if set(mode) <= set("rbt") else None
+        only_reads = set(mode) <= set("rbt")
+        if not only_reads and listed_path(file):
+            record("written", listed_path(file))
+        copy = find_copy(file) if only_reads else None
         if copy:
             kwargs.setdefault("opener", lambda _, flags: os.open(copy, flags))
         untyped_open: Callable[..., object] = original_open
