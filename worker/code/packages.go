@@ -5,6 +5,7 @@ import (
 	"maps"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,11 +13,12 @@ import (
 	"time"
 
 	"swath/internal/environ"
+	"swath/internal/fileio"
 	"swath/internal/lazyregexp"
 	"swath/internal/memo"
 )
 
-// This file finds the installed packages that a program imports, by the rules that python/swath/_inputs.py has for Python functions.
+// This file finds the installed packages that a program imports. python/swath/_inputs.py does the same for Python functions.
 
 // ignoredPackages do not affect results, and installers often upgrade them on the side.
 var ignoredPackages = []string{"swath", "cloudpickle", "pip", "setuptools", "packaging", "typing_extensions", "six", "certifi", "tqdm"}
@@ -25,6 +27,7 @@ var (
 	// metadataDir matches the name and the version of a package, without a build label such as +cu121.
 	metadataDir     = lazyregexp.New(`^(\w[^-]*)-([^-+]+).*\.(?:dist|egg)-info$`)
 	firstWord       = lazyregexp.New(`^\w+`)
+	dottedName      = lazyregexp.New(`[\w.]+`)
 	editableInstall = lazyregexp.New(`"editable":\s*true`)
 )
 
@@ -62,18 +65,22 @@ func (in *Interpreter) ImportedPackages(p *Program, digest string) string {
 		return ""
 	}
 	found := map[string]string{}
-	for _, dir := range slices.Backward(in.searchPath()) { // an earlier directory hides the later ones
+	searchPath := in.searchPath()
+	for i, dir := range searchPath {
 		installed := installedPackages(dir)
 		for module := range modules {
-			for _, pkg := range installed[module] {
-				found[pkg.name] = pkg.name + "==" + pkg.version
+			topLevel, _, _ := strings.Cut(module, ".")
+			for _, pkg := range installed[topLevel] {
+				if found[pkg.name] == "" && pkg.provides(module) && moduleFiles(searchPath[:i], module) == nil { // an earlier directory hides this one
+					found[pkg.name] = pkg.name + "==" + pkg.version
+				}
 			}
 		}
 	}
 	return strings.Join(slices.Sorted(maps.Values(found)), " ")
 }
 
-// foreignModules returns the top-level modules that the program's Python files import, except its own.
+// foreignModules returns the full names that the program's Python files import, except its own. The last part of a name may be no module.
 func (p *Program) foreignModules() map[string]bool {
 	modules := map[string]bool{}
 	for _, path := range p.Files() {
@@ -82,16 +89,47 @@ func (p *Program) foreignModules() map[string]bool {
 		}
 		source, _ := os.ReadFile(path) // a file that is gone imports nothing
 		for _, m := range scanPython(source).imports {
-			for name := range strings.SplitSeq(m[fromModuleGroup]+m[modulesGroup], ",") {
-				modules[firstWord().FindString(strings.TrimSpace(name))] = true
+			for name := range strings.SplitSeq(m[fromNamesGroup]+m[modulesGroup], ",") {
+				if strings.Trim(name, ") \t\r\n") == "" { // after a trailing comma
+					continue
+				}
+				name = dottedName().FindString(name)
+				if from := m[fromModuleGroup]; from != "" {
+					name = from + "." + name
+				}
+				modules[name] = true
 			}
 		}
 	}
-	maps.DeleteFunc(modules, func(name string, _ bool) bool { return name == "" || moduleFiles([]string{p.mainDir}, name) != nil })
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	maps.DeleteFunc(modules, func(name string, _ bool) bool {
+		return name == "" || name[0] == '.' || moduleFiles(p.roots, name) != nil
+	})
 	return modules
 }
 
-type installedPackage struct{ name, version string }
+type installedPackage struct{ name, version, metadataDir string }
+
+// provides reports whether a package has a module whose top level it has. Unrelated packages share a namespace such as google, which is a
+// directory without an __init__.py.
+func (pkg installedPackage) provides(module string) bool {
+	site := filepath.Dir(pkg.metadataDir)
+	name := ""
+	for part := range strings.SplitSeq(module, ".") {
+		name = path.Join(name, part)
+		dir := filepath.Join(site, name)
+		if !fileio.IsDir(dir) || fileio.IsFile(filepath.Join(dir, "__init__.py")) {
+			break
+		}
+	}
+	if !strings.Contains(name, "/") {
+		return true
+	}
+	record, err := os.ReadFile(filepath.Join(pkg.metadataDir, "RECORD")) // without it, the package cannot be ruled out
+	files := "\n" + string(record)
+	return err != nil || strings.Contains(files, "\n"+name+"/") || strings.Contains(files, "\n"+name+".")
+}
 
 // packageListing has the packages of a directory by the top-level modules that they provide.
 type packageListing struct {
@@ -122,8 +160,8 @@ func installedPackages(dir string) map[string][]installedPackage {
 		if m == nil {
 			continue
 		}
-		pkg := installedPackage{strings.ReplaceAll(strings.ToLower(m[1]), ".", "_"), m[2]}
 		metadata := filepath.Join(dir, entry.Name())
+		pkg := installedPackage{strings.ReplaceAll(strings.ToLower(m[1]), ".", "_"), m[2], metadata}
 		// The version of an editable installation says nothing about its code, and may change with each commit.
 		origin, _ := os.ReadFile(filepath.Join(metadata, "direct_url.json")) // most packages have none
 		if slices.Contains(ignoredPackages, pkg.name) || editableInstall().Match(origin) {
