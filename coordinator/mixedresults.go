@@ -3,7 +3,6 @@ package coordinator
 import (
 	"context"
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 	"time"
@@ -45,7 +44,7 @@ func (c *Coordinator) withheldWinnerWarning(sw *sweeps.Sweep, states []sweeps.Co
 		if mayMixCode && len(found.Version.Trials) > 0 {
 			causes = append(causes, "the code")
 		}
-		if slices.ContainsFunc(found.Data.Files, isNoCache) {
+		if found.HasOtherContent {
 			causes = append(causes, "the data")
 		}
 		if len(found.Packages.Trials) > 0 {
@@ -70,9 +69,6 @@ func withholdWinner(sw *sweeps.Sweep, reason string) sweeps.Warnings {
 	}
 	return sweeps.Warnings{w}
 }
-
-// isNoCache reports whether a file of the data is not named like a cache. A trial that refreshes a stale one looks like an edit during that trial.
-func isNoCache(file string) bool { return !strings.Contains(strings.ToLower(path.Base(file)), "cache") }
 
 // onlyStartedBetween returns the states so that only the attempts of a period are compared. A zero until leaves the period open.
 func onlyStartedBetween(states []sweeps.CodeState, from, until time.Time) []sweeps.CodeState {

@@ -31,20 +31,29 @@ func RecordData(name string, listing *chunk.Directory, earlier []sweeps.SourceFi
 	default:
 		whole.Stamp = earlier[i].Stamp
 	}
-	baseline, _ := listing.Compare(chunk.ParseBaseline(whole.Stamp), filesWithEntries(name, listing, earlier), nil)
-	whole.Stamp = baseline.String()
+	whole.Stamp, _, _ = currentBaseline(listing, whole.Stamp, filesWithEntries(name, listing, earlier), nil)
 
 	entries := []sweeps.SourceFile{whole}
 	for _, f := range earlier {
 		if inData, isPart := pathInData(f, name, listing); isPart {
 			file := filepath.Join(listing.Root, filepath.FromSlash(inData))
 			info, now := stampOf(file)
-			f.Digest = string(currentDigest(file, info, now, f))
+			f.Digest = string(currentDigest(file, inData, info, now, f))
 			f.Stamp = string(now)
 			entries = append(entries, f)
 		}
 	}
 	return entries
+}
+
+// currentBaseline is [chunk.Directory.Compare] for the stored form, which also has the content. isIntact says that files were at most added.
+func currentBaseline(listing *chunk.Directory, earlier string, hasEntry, knownAdded map[string]bool) (now string, added map[string]bool, isIntact bool) {
+	before := chunk.ParseBaseline(earlier)
+	baseline, added := listing.Compare(before, hasEntry, knownAdded)
+	if baseline.Files == before.Files {
+		return strings.Replace(earlier, before.String(), baseline.String(), 1), added, true
+	}
+	return sweeps.WithContent(baseline.String(), sampleContent(listing, hasEntry, added)), added, false
 }
 
 // filesWithEntries returns the files of data that have their own entries in a record.

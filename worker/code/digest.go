@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"strings"
 
 	"swath/internal/chunk"
 	"swath/internal/fileio"
@@ -43,13 +44,24 @@ func readContentAndDigest(file string, info fs.FileInfo) ([]byte, digest) {
 }
 
 // currentDigest returns the digest of a recorded file. Data is read only if its stamp has changed, which misses an edit that keeps
-// the inode, the size and the time.
-func currentDigest(file string, info fs.FileInfo, now stamp, recorded sweeps.SourceFile) digest {
+// the inode, the size and the time. inData is empty for code.
+func currentDigest(file, inData string, info fs.FileInfo, now stamp, recorded sweeps.SourceFile) digest {
 	if recorded.IsData() && now == stamp(recorded.Stamp) {
 		return digest(recorded.Digest)
 	}
-	_, current := readContentAndDigest(file, info)
+	content, current := readContentAndDigest(file, info)
+	isGrownLog := logFile().MatchString(inData) && startsAsRecorded(content, recorded)
+	if isGrownLog || incidentalFile().MatchString(inData) {
+		return digest(sweeps.WithContent(string(current), sweeps.ContentOf(recorded.Digest)))
+	}
 	return current
+}
+
+// startsAsRecorded reports whether a file has at most been appended to.
+func startsAsRecorded(content []byte, recorded sweeps.SourceFile) bool {
+	var inode, size uint64
+	_, err := fmt.Sscanf(recorded.Stamp, "%x %x", &inode, &size)
+	return err == nil && size <= uint64(len(content)) && strings.HasPrefix(recorded.Digest, chunk.Digest(content[:size]))
 }
 
 // DigestOf returns the [sweeps.SourceFile.Digest] of a file.
