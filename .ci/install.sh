@@ -32,7 +32,7 @@ apptainer=1.4.5
 conda=25.9.1
 kubernetes=1.34.3
 ray=2.61.0
-release=a32d2f38 # the newest release of swath, from which the steps upgrade and stress start
+release=53458fa8 # the newest release of swath, from which the steps upgrade and stress start
 
 cache=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/swath-tools
 

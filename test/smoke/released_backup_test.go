@@ -50,7 +50,7 @@ func TestReleasedHomeKeepsCopiesOfReplacedFiles(t *testing.T) {
 	})
 }
 
-// releasedManifest has the fields of a backup's manifest as a32d2f38 wrote them. It is independent of today's type, so that a renamed
+// releasedManifest has the fields of a backup's manifest as 53458fa8 wrote them. It is independent of today's type, so that a renamed
 // field fails the test. Add the fields of later releases, or moveBackedUpProject drops them.
 type releasedManifest struct {
 	Sweep, Root, Machine string
@@ -66,9 +66,10 @@ type releasedManifest struct {
 		IsFromRenewal, MayBeFromTrial, IsSuperseded bool
 		IsRecent, IsDropped, HasLateChange          bool
 	}
-	HasAllModels, IsPruned, RanInPlace bool
-	PrunedEnd                          int64
-	StartTime, StopTime, RenewTime     time.Time
+	HasAllModels, IsPruned, RanInPlace, IsReleased bool
+	Credentials                                    map[string]string
+	PrunedEnd                                      int64
+	StartTime, StopTime, RenewTime                 time.Time
 }
 
 // moveBackedUpProject points the home's only backup to where its project was unpacked, because a manifest has an absolute path.

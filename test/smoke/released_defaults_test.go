@@ -60,11 +60,16 @@ func TestReleasedHomeKeepsAMeasuredTime(t *testing.T) {
 	t.Parallel()
 	eachHomeWith(t, "timed", func(t *testing.T, _, home string) {
 		swath := swathWith(t, "--home", home)
+		measured := func(index string) string {
+			t.Helper()
+			return strings.Fields(swath("results", "timed", "--where", "index == "+index, "--columns", "metrics.duration_s", "--format", "csv").Out)[1]
+		}
+		slow, fast := measured("0"), measured("1")
 		swath("rerun", "timed/0", "--yes")
 		swath("results", "timed", "--pareto", "--columns", "index,attempts,metrics.duration_s", "--format", "csv").
-			WantStdout(t, "\n1,1,0.004069\n")
-		// The script of trial 0 sleeps for a second, and the release measured 1.007268.
-		swath("results", "timed", "--where", "metrics.duration_s >= 1 and metrics.duration_s != 1.007268", "--columns", "index,attempts", "--format", "csv").
+			WantStdout(t, "\n1,1,"+fast+"\n")
+		// The script of trial 0 sleeps for a second.
+		swath("results", "timed", "--where", "metrics.duration_s >= 1 and metrics.duration_s != "+slow, "--columns", "index,attempts", "--format", "csv").
 			WantStdout(t, "\n0,2\n")
 	})
 }

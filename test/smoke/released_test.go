@@ -485,17 +485,18 @@ func TestReleasedHomeKeepsPausesForFailures(t *testing.T) {
 		swath("rerun", "chosen/0", "--yes") // its end shows that the worker gets trials
 		swath("watch", "chosen")
 
-		outageReason := "no trial finished while it waited for 1m0s after repeated crashes"
-		if filepath.Base(dir) == "583e855c" { // it paused without waiting
-			outageReason = "its last 10 trials all failed with the same error"
-		}
-		for _, sweep := range []struct {
+		type pause struct {
 			name, reason string
 			finished     int
-		}{
-			{"broken", "its first 10 trials all failed with the same error", 0},
-			{"outage", outageReason, 2},
-		} {
+		}
+		pauses := []pause{{"broken", "its first 10 trials all failed with the same error", 0}}
+		switch filepath.Base(dir) { // in later homes, outage has ended
+		case "583e855c": // it paused without waiting
+			pauses = append(pauses, pause{"outage", "its last 10 trials all failed with the same error", 2})
+		case "a32d2f38":
+			pauses = append(pauses, pause{"outage", "no trial finished while it waited for 1m0s after repeated crashes", 2})
+		}
+		for _, sweep := range pauses {
 			swath("status", sweep.name, "--json").
 				WantStdout(t, `"state":"paused"`, sweep.reason, `"running":0,`, fmt.Sprintf(`"finished":%d,"failed":10,`, sweep.finished))
 			swath("resume", sweep.name)

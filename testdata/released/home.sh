@@ -9,7 +9,7 @@ to=$here/$2
 work=/tmp/swath-home-$2
 rm -rf "$work"
 mkdir "$work" "$work/one" "$work/shared" "$work/project" "$work/settings" "$work/seeds" "$work/line" "$work/varied" "$work/ranged" "$work/guessed"
-mkdir -p "$work/overwriting/results"
+mkdir -p "$work/overwriting/results" "$work/outside"
 swath=$work/swath # the home records the program's path
 cp "$1" "$swath"
 cp "$here"/sweeps/*.yaml "$work"
@@ -21,6 +21,10 @@ cp "$here"/sweeps/oneline.sh "$work/varied/varied.sh"
 cp "$here"/sweeps/ranged.sh "$work/ranged"
 cp "$here"/sweeps/guessed.sh "$work/guessed"
 cp "$here"/sweeps/overwriting.yaml "$work/overwriting"
+for name in discarded overtrained spoiled behind pruned separated widened; do
+	mkdir "$work/$name"
+	mv "$work/$name.yaml" "$work/$name"
+done
 for project in local uploaded recorded; do
 	mkdir -p "$work/$project/data"
 	cp "$here"/sweeps/cached.* "$work/$project"
@@ -108,23 +112,12 @@ await '"finished":3' "$swath" status ranged --json
 "$swath" plan ranged/ranged.yaml --limit 7 --json >plan.jsonl 2>>log
 mv plan.jsonl ranged
 
-# Sweeps that rely on a default, each paused during one of its trials, with more to come.
-for trial in assumed/1 unguarded/3 promoted/3; do
-	name=${trial%/*}
-	touch hold
-	"$swath" submit "$name.yaml"
-	await waiting "$swath" logs $trial
-	"$swath" pause "$name"
-	rm hold
-	await "\"finished\":$((${trial#*/} + 1))," "$swath" status "$name" --json
-done
-
-# Grids that pause for repeated failures, from the start and after finished trials.
+# Grids with repeated failures. The first pauses, and the second has no trial left after its wait.
 touch fault
-for name in broken outage; do
-	"$swath" submit $name.yaml
-	await '"state":"paused"' "$swath" status $name --json
-done
+"$swath" submit broken.yaml
+await '"state":"paused"' "$swath" status broken --json
+"$swath" submit outage.yaml
+await '"state":"finished"' "$swath" status outage --json
 rm fault
 
 "$swath" submit cancelled.yaml
@@ -166,6 +159,20 @@ echo "model of the user" >overwriting/model.pt
 echo "scores of the user" >overwriting/results/scores.csv
 echo "notes of the user" >overwriting/notes.txt
 (cd overwriting && "$swath" run overwriting.yaml --slots 1 --gpus none) >>log 2>&1
+
+# A trial that is not ranked for each reason, and a shared model that becomes private.
+for name in discarded overtrained pruned separated; do
+	(cd $name && "$swath" run $name.yaml --slots 1 --gpus none) >>log 2>&1
+done
+"$swath" discard discarded/0
+(cd behind && "$swath" run behind.yaml --slots 2 --gpus none) >>log 2>&1 || true # trial 0 fails
+(cd spoiled && "$swath" run spoiled.yaml --slots 1 --gpus none) >>log 2>&1 || true # it pauses
+
+# A search that continues over a wider range.
+sed -i 's/min: 10,/min: 50,/' widened/widened.yaml
+(cd widened && "$swath" run widened.yaml --slots 1 --gpus none) >>log 2>&1
+cp "$here/sweeps/widened.yaml" widened
+(cd widened && "$swath" run widened.yaml --slots 1 --gpus none) >>log 2>&1
 
 # A search that pauses, because its first trials lack the objective.
 sed -i 's/name: loss,/name: los,/' blind.yaml
@@ -214,6 +221,7 @@ mkdir -p "$to"
 tar --create --sort=name --owner=0 --group=0 --numeric-owner home shared varied ranged guessed overwriting | gzip -9n >"$to/home.tar.gz"
 rm -rf shared overwriting home/originals # the tests unpack them at another path, so the answers must not depend on them
 rm -r project settings seeds local uploaded recorded line varied ranged guessed # the source text must come from the home
+rm -r discarded overtrained spoiled outside behind pruned separated widened
 ask() {
 	echo "$ swath $*"
 	if [[ $1 == logs ]]; then "$swath" "$@" 2>&1; else "$swath" "$@" 2>>log; fi # notes and warnings are no part of JSON or CSV
@@ -221,11 +229,11 @@ ask() {
 }
 {
 	ask ls --json
-	for name in finished failed reused settled resumed suggested compared derived private edited final unclear tested replaced configured seeded seeded-final corrected cached cached-uploaded recorded oneline varied blind ranged guessed overwriting checked chosen timed limited retried assumed unguarded promoted broken outage cancelled paused tentative shared resting interrupted; do
+	for name in finished failed reused settled resumed suggested compared derived private edited final unclear tested replaced configured seeded seeded-final corrected cached cached-uploaded recorded oneline varied blind ranged guessed overwriting checked chosen timed limited retried discarded overtrained spoiled behind pruned separated widened broken outage cancelled paused tentative shared resting interrupted; do
 		ask status $name --json
 		ask results $name --format json
 		ask results $name --format csv
-		[[ $name == final || $name == blind || $name == broken || $name == assumed ]] || ask series $name --metric loss --format json
+		[[ $name == final || $name == blind || $name == broken ]] || ask series $name --metric loss --format json
 		ask checkpoints $name --json
 	done
 	ask results reused --columns index,trial,reused_from --format csv
@@ -254,9 +262,12 @@ ask() {
 	ask best checked --json
 	ask best chosen --json
 	ask results timed --columns index,loss,metrics.duration_s --format csv
-	ask best assumed --json
-	ask best promoted --json
-	ask logs promoted/3
+	for name in discarded overtrained behind pruned separated widened; do # the winner of spoiled is withheld
+		ask best $name --json
+	done
+	ask checkpoints get separated/best --out NEW_DIR --json
+	ask logs separated/1 --attempt 1
+	ask logs separated/1
 	ask logs retried/1 --attempt 1
 	ask logs ranged/0
 	ask logs guessed/0

@@ -1,4 +1,5 @@
-# After two trials, the others fail with a network error while home.sh keeps the file "fault", so it waits after ten of them, and then pauses.
+# After two trials, the others fail with a network error while home.sh keeps the file "fault", so it waits after ten of them. Up to a32d2f38,
+# it then paused. Later releases try the last trials too, so it ends.
 name: outage
 method: grid
 max_concurrent_trials: 1
