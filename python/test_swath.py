@@ -968,6 +968,28 @@ class Inputs(InDirectory):
         self.assertEqual(("packages", "results"), (warning["kind"], warning["level"]))
         self.assertIn("with lib 2.0 instead of 1.0, so", warning["message"])
 
+    def test_the_users_model_survives(self):
+        def train(x):
+            with open("model.pt", "w") as f:
+                f.write(Path("teacher.pt").name)
+            return x
+
+        for name in "model.pt", "teacher.pt":
+            Path(name).write_text("mine")
+        os.truncate("teacher.pt", 2 << 30)
+        s = swath.run(train, {"x": [0]}, home=self.home)
+        self.assertEqual("mine", Path(self.home, "originals", s._id, "files", "model.pt").read_text())
+
+        Path("model.pt").write_text("large")
+        os.truncate("model.pt", 2 << 30)
+        try:
+            s = swath.run(train, {"x": [1]}, home=self.home)
+            kept = Path(self.home, "originals", s._id, "files", "model.pt")  # the file system has made a clone
+        except swath.Error as err:
+            self.assertRegex(str(err), r"(?s)model.pt.*swath.path.*move these files")
+            kept = Path("model.pt")
+        self.assertEqual(2 << 30, kept.stat().st_size)
+
     def test_a_scratch_file_is_shared_only_by_concurrent_trials(self):
         def train(x, path, together):
             Path(path).write_text(str(x))

@@ -5,7 +5,8 @@ import "path/filepath"
 // The files in the directory of a saved Python function: see python/swath/_function.py.
 const (
 	FunctionProgram = "trial.py"
-	FunctionArrays  = "array-" // the prefix of its large arrays
+	FunctionSource  = ".source" // the code that the function can reach
+	FunctionArrays  = "array-"  // the prefix of its large arrays
 )
 
 // SavedFunctionDir returns the directory, on the caller's machine, of the function that swath.run or swath.optimize saved for the task. It

@@ -18,6 +18,7 @@ import (
 	"swath/sweeps/command"
 	"swath/worker/code"
 	"swath/worker/exec"
+	"swath/worker/outputpaths"
 	"swath/worker/view"
 )
 
@@ -55,7 +56,9 @@ func (at *attempt) enterView(cmd exec.Command) (exec.Command, error) {
 		}
 	}
 	if at.task.Code.Config == sweeps.ConfigRedirect {
-		project.Paths = view.NewPathFinder(at.task.Outputs, cmd.Dir, at.task.WorkDir)
+		written := outputpaths.OpenForDestinations(cmd.Dir, project.Root, at.task, at.start.Params).AbsoluteOutputOptions()
+		project.Paths = view.NewPathFinder(at.task.Outputs, written, cmd.Dir, at.task.WorkDir)
+		project.Outputs = project.Paths.Outputs // the script may expect such a directory to exist
 		project.EditedFiles = append(project.EditedFiles, at.uneditedSettings(project)...)
 	}
 	// A restored checkpoint may have paths of the view that it was saved in. Anywhere else, the script would load another trial's files from there.

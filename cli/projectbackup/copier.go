@@ -61,7 +61,7 @@ func (s Store) newCopier(ctx context.Context, root string, isActive func(sweeps.
 		for _, f := range other.Files {
 			key := sharedFile{pathIn(other.Root, f.Path), f.Version}
 			c.shared[key] = f.copyPath(s.backupDir(other.Sweep))
-			if sharesLimit && !isCounted[key] {
+			if sharesLimit && !f.IsClone && !isCounted[key] {
 				isCounted[key] = true
 				c.used += f.Version.Size
 			}
@@ -78,7 +78,8 @@ func (c *copier) close() {
 	_ = c.lock.Close()           // nothing was written to it
 }
 
-// copyAll copies the candidates that fit, except credentials. It notes those in the manifest, and whether a model does not fit.
+// copyAll copies the candidates that fit, except credentials, and tries to clone the other models. It notes the credentials in the manifest, and
+// whether a model is left out.
 func (c *copier) copyAll(ctx context.Context, m *manifest, candidates []candidate) (copies []file, err error) {
 	countByType := map[string]int{}
 	for _, f := range candidates {
@@ -90,8 +91,11 @@ func (c *copier) copyAll(ctx context.Context, m *manifest, candidates []candidat
 			if isCopied, err = c.copy(ctx, f.file); err != nil {
 				return nil, err
 			}
+			if !isCopied && f.priority <= hiddenModel {
+				f.IsClone = placeFile(fileio.Clone, pathIn(c.root, f.Path), f.copyPath(c.dir)) == nil
+			}
 		}
-		if isCopied {
+		if isCopied || f.IsClone {
 			countByType[extension]++
 			copies = append(copies, f.file)
 		} else if f.priority <= hiddenModel {

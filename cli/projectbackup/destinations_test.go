@@ -49,6 +49,17 @@ func TestOnlyTheUsersModelAtADestinationIsAGap(t *testing.T) {
 	}
 	writeHuge("out/model.pt")
 	writeHuge("other/model.pt")
+	if fileio.Clone(f.path("out/model.pt"), filepath.Join(f.TempDir(), "clone")) == nil {
+		f.write("scores.csv", "mine", 0)
+		gaps := f.takeWithGaps("s1")
+		f.write("out/model.pt", "a trial's", 0)
+		f.write("scores.csv", "new", 0)
+		f.take("s2")
+		if gaps.Models != nil || f.Size("s1") < 4*maxSize || !slices.Contains(f.copies("s2"), "scores.csv") {
+			t.Errorf("with clones, the gaps are %+v, and the next sweep has %v", gaps, f.copies("s2"))
+		}
+		return
+	}
 	f.project.MayReplace = func(path string) bool { return path == f.path("out/model.pt") }
 	f.instant()
 	if gaps := f.takeWithGaps("s1"); !slices.Equal(gaps.AtDestinations, []string{f.path("out/model.pt")}) || len(gaps.Models) != 2 {

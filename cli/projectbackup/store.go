@@ -71,6 +71,7 @@ type file struct {
 	// IsRecent says that another write could follow within the resolution of the file system's clock, so that the version proves nothing.
 	IsRecent  bool
 	IsDropped bool // its copy
+	IsClone   bool // its copy shares the file's blocks, so it does not count toward the limit
 	// HasLateChange says that the file was last changed after the sweep's end. A trial may still have replaced it before.
 	HasLateChange bool
 	// RestoredVersion is set if the copy was dropped after the file had been written again with its earlier content.

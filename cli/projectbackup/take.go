@@ -25,14 +25,14 @@ func (s Store) Take(ctx context.Context, id sweeps.SweepID, p Project, isActive 
 		return gaps, nil
 	}
 	copies, err := s.create(ctx, m, candidates, isActive)
-	isCopied := map[file]bool{}
+	isCopied := map[string]bool{}
 	for _, f := range copies {
-		isCopied[f] = true
+		isCopied[f.Path] = true
 	}
 	var unprotected []string
 	manifests := sync.OnceValue(s.manifests) // most submissions have no gap
 	for _, c := range candidates {
-		if c.priority >= hiddenModel || isCopied[c.file] {
+		if c.priority >= hiddenModel || isCopied[c.Path] {
 			continue
 		}
 		unprotected = append(unprotected, c.Path)

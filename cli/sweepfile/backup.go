@@ -20,13 +20,12 @@ import (
 
 // backUpProject copies the files that the trials of a new sweep may replace. Its only error is a refusal, after which the sweep has no backup.
 func (f *File) backUpProject(ctx context.Context, homeDir string, id sweeps.SweepID, name string, isActive func(sweeps.SweepID) bool) (warning string, notes []string, err error) {
-	if f.Spec.Trainer != "" || f.savedFunctionDir() != "" {
+	if f.Spec.Trainer != "" {
 		return "", nil, nil
 	}
-	workDir, _ := filepath.Abs(f.WorkDir) // without a working directory, nothing is found
 	sweepFile, _ := filepath.Abs(f.Path)
 	task, backups := f.Spec.Task(), projectbackup.Open(homeDir)
-	project := outputpaths.OpenForDestinations(workDir, code.RepositoryOf(workDir), task, f.firstParams()...)
+	project := f.openForDestinations()
 	destinations, paths := f.sharedDestinations(project, cmp.Or(name, f.Spec.Name)), []string(nil)
 	for _, d := range destinations {
 		paths = append(paths, d.Path)
@@ -35,7 +34,7 @@ func (f *File) backUpProject(ctx context.Context, homeDir string, id sweeps.Swee
 		return slices.ContainsFunc(destinations, func(d outputpaths.Destination) bool { return project.MayReplace(d, model) })
 	}
 	gaps, err := backups.Take(ctx, id, projectbackup.Project{
-		WorkDir: workDir, Outputs: task.Outputs, Inputs: slices.Concat([]string{sweepFile}, f.Spec.Data, f.Spec.Settings),
+		WorkDir: project.Dir, Outputs: task.Outputs, Inputs: slices.Concat([]string{sweepFile}, f.Spec.Data, f.Spec.Settings),
 		Destinations: paths, MayReplace: mayReplace,
 		Command: task.Command, RunsInSnapshot: f.Spec.CodeSnapshot, IsFinalModel: results.IsFinalModel(f.Spec),
 	}, isActive)
@@ -46,6 +45,11 @@ func (f *File) backUpProject(ctx context.Context, homeDir string, id sweeps.Swee
 		return "", nil, errors.Join(err, backups.Remove(id))
 	}
 	return warning, describeBackupGaps(gaps), nil
+}
+
+func (f *File) openForDestinations() outputpaths.Project {
+	workDir, _ := filepath.Abs(f.WorkDir) // without a working directory, nothing is found
+	return outputpaths.OpenForDestinations(workDir, code.RepositoryOf(workDir), f.Spec.Task(), f.firstParams()...)
 }
 
 // sharedDestinations returns the places that all trials write, except those that a view redirects.

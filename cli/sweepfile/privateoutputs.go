@@ -52,7 +52,7 @@ func (f *File) absoluteOutputs() (all []absoluteOutput) {
 	if err != nil {
 		return nil
 	}
-	finder, seen := view.NewPathFinder(f.Spec.Outputs, f.WorkDir), map[string]bool{}
+	finder, seen := view.NewPathFinder(f.Spec.Outputs, f.openForDestinations().AbsoluteOutputOptions(), f.WorkDir), map[string]bool{}
 	search := func(key string, texts ...string) {
 		for _, o := range finder.Find(strings.Join(texts, "\n")) {
 			if !seen[o.Path] {

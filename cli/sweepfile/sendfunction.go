@@ -41,7 +41,7 @@ func (f *File) prepareFunctionSnapshot(ctx context.Context) (code.Tree, error) {
 		if err != nil || d.IsDir() {
 			return err
 		}
-		isLocal := name == ".inputs" || strings.HasPrefix(name, ".caller/") || strings.HasSuffix(name, ".pyc")
+		isLocal := name == ".inputs" || name == sweeps.FunctionSource || strings.HasPrefix(name, ".caller/") || strings.HasSuffix(name, ".pyc")
 		if !isLocal && !strings.HasPrefix(name, sweeps.FunctionArrays) {
 			tree.Files = append(tree.Files, name)
 		}

@@ -1,6 +1,8 @@
-//go:build !darwin
+//go:build !darwin && !linux
 
 package fileio
 
-// clone does nothing. On Linux, [io.Copy] already shares the blocks if the file system can.
-func clone(string, string) bool { return false }
+import "errors"
+
+// Clone always fails on this system.
+func Clone(string, string) error { return errors.ErrUnsupported }

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"time"
 )
 
@@ -58,9 +59,19 @@ func copyDir(root, from, to string) error {
 
 // CopyFile copies a file to a new path with its permissions and modification time. It removes an incomplete copy.
 func CopyFile(from, to string, durable bool) error {
-	if !durable && clone(from, to) {
+	if !durable && runtime.GOOS == "darwin" && Clone(from, to) == nil { // on Linux, io.Copy shares the blocks
 		return nil
 	}
+	return copyWith(from, to, func(in, out *os.File) error {
+		_, err := io.Copy(out, in)
+		if durable {
+			return errors.Join(err, out.Sync())
+		}
+		return err
+	})
+}
+
+func copyWith(from, to string, copyContent func(in, out *os.File) error) error {
 	in, err := os.Open(from)
 	if err != nil {
 		return err
@@ -74,11 +85,7 @@ func CopyFile(from, to string, durable bool) error {
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(out, in)
-	if durable {
-		err = errors.Join(err, out.Sync())
-	}
-	if err := errors.Join(err, out.Close(), os.Chtimes(to, time.Time{}, info.ModTime())); err != nil {
+	if err := errors.Join(copyContent(in, out), out.Close(), os.Chtimes(to, time.Time{}, info.ModTime())); err != nil {
 		return errors.Join(err, os.Remove(to))
 	}
 	return nil

@@ -115,8 +115,8 @@ func PathSettings(task *sweeps.Task, program *Program, trials []sweeps.Params, r
 		}
 	}
 	for _, d := range program.Declarations() {
-		if value := strings.Trim(d.Default, `"'`); value != d.Default {
-			add("", d.Parameter, value)
+		if m := quotedDefault().FindStringSubmatch(d.Default); m != nil {
+			add("", d.Parameter, m[1])
 		}
 	}
 	return settings
@@ -167,6 +167,7 @@ var (
 	checkpointDirName = lazyregexp.New(`^(?:checkpoints?|ckpts?|model)(?:dir|directory|folder)$`)
 	inputWord         = lazyregexp.New(`^(?:load|resume|restore|init|pretrained|input|cache|from|teacher|held|layout|dropout|rollout|holdout)$`)
 	directoryName     = lazyregexp.New(`(?i)(?:dir|directory|folder)$`)
+	quotedDefault     = lazyregexp.New(`^(?:(?:pathlib\.)?Path\()?["']+(.*?)["']+\)?$`)
 	pathLike          = lazyregexp.New(`/|\.[A-Za-z]\w*$`)
 	constantMacro     = lazyregexp.New(`\$\{sweep\}|\$\{(?:envvar:|oc\.env:)?(?:HOME|USER|SCRATCH|WORK|PWD)\}|\$(?:HOME|USER|SCRATCH|WORK|PWD)\b`)
 )

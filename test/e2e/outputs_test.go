@@ -107,6 +107,22 @@ func TestAbsolutePathsOfOutputs(t *testing.T) {
 	}
 }
 
+func TestAnOutputOptionBelowAnEntryIsRedirected(t *testing.T) {
+	t.Parallel()
+	p := newOutputsProject(t, `set -e; echo $1 >"$3/best.pt"; echo score=$(($1 + $(cat "$5")))`, "")
+	p.write("s.yaml", fmt.Sprintf("name: s\nmetric: {name: score, goal: maximize}\nmethod: grid\nparameters: {x: {values: [1, 2]}}\n"+
+		"command: [sh, train.sh, '${x}', --workdir, %[1]s/exp/a, --init, %[1]s/exp/a/best.pt]\noutputs: [exp]\n", p.dir))
+	if err := os.MkdirAll(filepath.Join(p.dir, "exp/a"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	p.write("exp/a/best.pt", "10")
+	p.run()
+	p.check("11 12", "exp/a/best.pt", "2")
+	if got, _ := os.ReadFile(filepath.Join(p.dir, "exp/a/best.pt")); string(got) != "10" {
+		t.Errorf("the user's model has %q", got)
+	}
+}
+
 func TestADatasetIsDownloadedOnce(t *testing.T) {
 	t.Parallel()
 	p := newOutputsProject(t, `test -d data || { mkdir data; echo $1 >data/set; }; echo $1 >model; echo $1 >>log; echo score=$(($1 + $(cat data/set)))`,

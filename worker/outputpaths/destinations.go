@@ -13,6 +13,7 @@ import (
 	"swath/internal/lazyregexp"
 	"swath/sweeps"
 	"swath/sweeps/command"
+	"swath/worker/code"
 )
 
 // Destination is an existing file or directory to which trials write, according to an output option or a save call.
@@ -34,7 +35,7 @@ func (p Project) Destinations(macros command.Names) (all []Destination) {
 		}
 		for _, place := range places {
 			all = append(all, Destination{
-				Path: place, Option: option, IsAbsolute: filepath.IsAbs(written) || strings.HasPrefix(written, "~/"),
+				Path: place, Option: option, IsAbsolute: isAbsolute(written),
 				inputs: p.inputsBelow(place, func(input string) bool { return input != place }),
 			})
 		}
@@ -42,7 +43,7 @@ func (p Project) Destinations(macros command.Names) (all []Destination) {
 	for _, s := range p.settings {
 		written, isKnown := expandPath(s.Path, macros)
 		mayBeOutputDir := command.NamesOutput(s.Name, written+"/") && fileio.IsDir(p.absolutePath(written))
-		if isKnown && (isUsedOutput(s) || mayBeOutputDir) {
+		if isKnown && (isUsedOutput(s) || mayBeOutputDir || p.savesTo(s)) {
 			add(written, s, isUsedOutput(s))
 		}
 	}
@@ -51,8 +52,16 @@ func (p Project) Destinations(macros command.Names) (all []Destination) {
 			add(saved.Pattern, command.PathSetting{}, false)
 		}
 	}
+	for _, m := range openForWriting().FindAllStringSubmatch(comment().ReplaceAllString(p.source, ""), -1) {
+		if mayBeModel(p.absolutePath(m[1])) {
+			add(m[1], command.PathSetting{}, false)
+		}
+	}
 	return all
 }
+
+// openForWriting matches a call that replaces a file, as for pickle.dump, with its whole path.
+var openForWriting = lazyregexp.New(`\bopen\(["']([^"'\n]+)["'],\s*["']w`)
 
 // expandPath replaces the macros and variables of a path, and reports whether all have a value.
 func expandPath(path string, macros command.Names) (expanded string, isKnown bool) {
@@ -72,16 +81,21 @@ func (p Project) isCommonDir(dir string) bool {
 	return fileio.Contains(dir, p.Dir) || (home != "" && fileio.Contains(dir, home)) || (err == nil && info.Mode()&fs.ModeSticky != 0)
 }
 
-// libraryModelName matches the names that a library chooses when a script saves to a directory.
-var libraryModelName = lazyregexp.New(`^(?:pytorch_|adapter_)?model[-.]`)
-
-// modelsSavedIn returns the models directly in a directory that the script would replace by saving there.
-func (p Project) modelsSavedIn(dir string) []string {
-	return filesIn(dir, func(file string) bool {
-		name := filepath.Base(file)
-		return (IsModel(file) && libraryModelName().MatchString(name)) || ((IsModel(file) || HasModelFormat(file)) && command.SavesFile(p.source, name))
-	})
+// modelsSavedIn returns the models that the script would replace by saving in a directory, or in a subdirectory that it names.
+func (p Project) modelsSavedIn(dir string) (models []string) {
+	entries, _, _ := code.ListDir(dir, maxListed) // it may not exist yet
+	for _, e := range entries {
+		file := filepath.Join(dir, e.Name())
+		if e.IsDir() && p.savesName(file) {
+			models = append(models, p.modelsSavedIn(file)...)
+		} else if mayBeModel(file) && p.savesName(file) {
+			models = append(models, file)
+		}
+	}
+	return models
 }
+
+func mayBeModel(file string) bool { return IsModel(file) || HasModelFormat(file) }
 
 // MayReplace reports whether trials may replace a model at a destination. They leave inputs alone, and the directories of other runs.
 func (p Project) MayReplace(d Destination, model string) bool {
@@ -89,20 +103,57 @@ func (p Project) MayReplace(d Destination, model string) bool {
 		return false
 	}
 	isHidden := !d.IsAbsolute && p.Outputs.Covers(p.name(model))
-	if isHidden || (!IsModel(model) && !HasModelFormat(model)) {
+	if isHidden || !mayBeModel(model) {
 		return false
 	}
 	for dir := filepath.Dir(model); model != d.Path && dir != d.Path; dir = filepath.Dir(dir) {
-		if name := filepath.Base(dir); !strings.HasPrefix(name, "checkpoint") && !p.hasFixedName(name) {
+		if !strings.HasPrefix(filepath.Base(dir), "checkpoint-") && !p.savesName(dir) {
 			return false
 		}
 	}
-	if d.Option == (command.PathSetting{}) || command.SavesFile(p.source, filepath.Base(model)) {
+	if d.Option == (command.PathSetting{}) {
 		return !p.mayBeCache(model)
 	}
-	isInput := slices.ContainsFunc(d.inputs, func(input string) bool { return fileio.Contains(input, model) })
-	return isUsedOutput(d.Option) && d.Option.IsSureOutput() && !isInput && (IsModel(model) || model == d.Path)
+	isSure := isUsedOutput(d.Option) && d.Option.IsSureOutput()
+	if p.absolutePath(d.Option.Path) == model {
+		return isSure || (p.savesTo(d.Option) && !p.mayBeCache(model))
+	}
+	if p.savesName(model) {
+		return !p.mayBeCache(model)
+	}
+	// A library or a program in another language may choose any name.
+	hasUnknownNames := !slices.ContainsFunc(p.uses().saved, hasModelExtension)
+	isInput := slices.Contains(p.uses().read, filepath.Base(model)) ||
+		slices.ContainsFunc(d.inputs, func(input string) bool { return fileio.Contains(input, model) })
+	return isSure && hasUnknownNames && !isInput && (IsModel(model) || model == d.Path)
 }
+
+// savesTo reports whether the source passes an option to a call that saves. One that may be an input needs the name of an output.
+func (p Project) savesTo(s command.PathSetting) bool {
+	u, variable := p.uses(), variableOf(s.Name)
+	mayBeInput := u.loadedVariables[variable] || command.PathSetting{Name: s.Name}.IsInput()
+	return u.savedVariables[variable] && (!mayBeInput || command.NamesOutput(s.Name, s.Path+"/"))
+}
+
+// AbsoluteOutputOptions returns the absolute paths that the sweep file gives to output options, and to no other option.
+func (p Project) AbsoluteOutputOptions() (paths []string) {
+	var others []string
+	for _, s := range p.settings {
+		if s.Source == "" || !isAbsolute(s.Path) {
+			continue
+		}
+		path := p.absolutePath(s.Path)
+		savesModel := p.savesTo(s) && (IsModel(path) || p.modelsSavedIn(path) != nil) // a script also creates the directory of a download
+		if s.IsSureOutput() || savesModel {
+			paths = append(paths, path)
+		} else {
+			others = append(others, path)
+		}
+	}
+	return slices.DeleteFunc(paths, func(path string) bool { return slices.Contains(others, path) })
+}
+
+func isAbsolute(path string) bool { return filepath.IsAbs(path) || strings.HasPrefix(path, "~/") }
 
 // isUsedOutput reports whether a script writes to the path of an option. Many scripts use a default only on request.
 func isUsedOutput(s command.PathSetting) bool { return s.IsSaved || (s.IsOutput && s.Source != "") }
@@ -125,6 +176,9 @@ func (p Project) mayBeCache(file string) bool {
 // RemedyForDestination returns the fix that keeps the trials away from some models. A path of its own keeps them on the disk that the user chose.
 func (p Project) RemedyForDestination(d Destination, models []string) string {
 	s := d.Option
+	if p.task.SavedFunctionDir() != "" {
+		return "save files under swath.path(NAME), which is separate for each trial"
+	}
 	if s.Path == "" && d.IsAbsolute {
 		return checkpointDirRemedy
 	}

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"swath/internal/fileio"
 	"swath/sweeps"
@@ -35,6 +36,7 @@ type Project struct {
 	// allText has the source, the command and the settings. matchesText remembers the searches in it, because many runs have names of one pattern.
 	allText     string
 	matchesText map[string]bool
+	uses        func() pathUses
 	// savedExtensions are those of the files that the source saves with PyTorch.
 	savedExtensions []string
 	// maySaveAnywhere says that the script may have saved a model at a path that neither it nor the command shows.
@@ -50,6 +52,9 @@ func Open(dir, root string, task *sweeps.Task, trials ...sweeps.Params) Project 
 // The guess of outputs needs that text, because it shows whether the program saves to SWATH_CHECKPOINT_DIR.
 func OpenForDestinations(dir, root string, task *sweeps.Task, trials ...sweeps.Params) Project {
 	return open(dir, root, task, trials, func(script *code.Program) string {
+		if functionDir := task.SavedFunctionDir(); functionDir != "" { // its program only loads a pickle
+			return string(readHead(filepath.Join(functionDir, sweeps.FunctionSource), 1<<20))
+		}
 		if slices.ContainsFunc(script.Sources(), func(s command.Source) bool { return command.IsBinary(s.Text) }) {
 			return ""
 		}
@@ -85,6 +90,7 @@ func open(dir, root string, task *sweeps.Task, trials []sweeps.Params, sourceOf 
 		}
 	}
 	p.allText, p.matchesText = fmt.Sprint(p.source, task.Command, p.settings), map[string]bool{}
+	p.uses = sync.OnceValue(p.findPathUses)
 	return p
 }
 
@@ -122,6 +128,5 @@ func (p Project) name(path string) string {
 
 // isOutside reports whether an option has an absolute path that no entry can make private.
 func (p Project) isOutside(s command.PathSetting) bool {
-	isAbsolute := filepath.IsAbs(s.Path) || strings.HasPrefix(s.Path, "~/")
-	return isAbsolute && !fileio.Contains(p.Root, p.absolutePath(s.Path))
+	return isAbsolute(s.Path) && !fileio.Contains(p.Root, p.absolutePath(s.Path))
 }

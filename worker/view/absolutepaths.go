@@ -24,20 +24,26 @@ type AbsoluteOutput struct {
 
 // PathFinder finds the absolute paths of outputs in arguments and config files.
 type PathFinder struct {
-	outputs sweeps.Outputs
+	Outputs sweeps.Outputs // with an entry for each written path
 	dirs    []string
 	pattern *regexp.Regexp
 }
 
 // NewPathFinder returns a finder for a working directory that has several locations, such as the user's and that of a snapshot.
-func NewPathFinder(outputs sweeps.Outputs, dirs ...string) *PathFinder {
-	f := &PathFinder{outputs: outputs}
+// written are absolute paths that are known to be no inputs. Below an entry of outputs, they count as entries themselves.
+func NewPathFinder(outputs sweeps.Outputs, written []string, dirs ...string) *PathFinder {
+	f := &PathFinder{Outputs: slices.Clip(outputs)}
 	starts := []string{"~?/"} // a space ends a path, except in these known beginnings
 	for _, dir := range slices.DeleteFunc(slices.Clone(dirs), func(dir string) bool { return dir == "" }) {
 		resolved, _ := resolve(dir) // it may be on another machine
 		resolved = cmp.Or(resolved, dir)
 		f.dirs = append(f.dirs, resolved)
-		for _, name := range append([]string{"."}, outputs...) {
+		for _, file := range written {
+			if name := f.outputName(file); name != "" && !f.isEntry(name) && fileio.Exists(file) {
+				f.Outputs = append(f.Outputs, sweeps.LiteralPattern(name))
+			}
+		}
+		for _, name := range append([]string{"."}, f.Outputs...) {
 			starts = append(starts, regexp.QuoteMeta(filepath.Join(dir, name)), regexp.QuoteMeta(filepath.Join(resolved, name)))
 		}
 	}
@@ -59,11 +65,14 @@ func (f *PathFinder) Find(text string) (found []AbsoluteOutput) {
 		if name == "" {
 			continue
 		}
-		// A file that only matches a wildcard, such as a pretrained model under *.pt, is no entry.
-		isEntry := slices.Contains(f.outputs, name) || slices.Contains(f.outputs, sweeps.LiteralPattern(name))
-		found = append(found, AbsoluteOutput{Path: written, MayBeInput: !isEntry && namesExistingFile(file), offset: match[2], name: name})
+		found = append(found, AbsoluteOutput{Path: written, MayBeInput: !f.isEntry(name) && namesExistingFile(file), offset: match[2], name: name})
 	}
 	return found
+}
+
+// isEntry reports whether outputs lists a path itself. A file that only matches a wildcard, such as a pretrained model under *.pt, is no entry.
+func (f *PathFinder) isEntry(name string) bool {
+	return slices.Contains(f.Outputs, name) || slices.Contains(f.Outputs, sweeps.LiteralPattern(name))
 }
 
 // namesExistingFile reports whether a path exists, is a pattern with matches, or is the part of an existing path before a space.
@@ -85,7 +94,7 @@ func (f *PathFinder) outputName(file string) string {
 	}
 	for _, spelling := range spellings {
 		for _, dir := range f.dirs {
-			if name := relativeName(dir, spelling); f.outputs.Covers(name) {
+			if name := relativeName(dir, spelling); f.Outputs.Covers(name) {
 				return name
 			}
 		}

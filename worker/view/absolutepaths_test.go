@@ -15,7 +15,7 @@ func TestRedirect(t *testing.T) {
 	must(t, os.Symlink(f.work(), link))
 	t.Setenv("HOME", f.home)
 	expand := strings.NewReplacer("WORK", f.work(), "LINK", link, "REPO", filepath.Dir(f.work())).Replace
-	finder := NewPathFinder(listed, "/submitted/here", f.work())
+	finder := NewPathFinder(listed, nil, "/submitted/here", f.work())
 	for text, want := range map[string]string{
 		"WORK/checkpoints":                    "/v/checkpoints",
 		"--out=WORK/checkpoints/":             "--out=/v/checkpoints/",
