@@ -31,10 +31,8 @@ type keptCode struct {
 	// obstacle says why the attempt runs the edited code after all; empty if it does not.
 	obstacle      string
 	alwaysWritten map[string]bool // see codePin
-	ownFiles      []string        // likewise
 	unreplaced    []string        // the changed configs that the trial reads in the project, because trials may write them
-	overlay       code.Overlay
-	redirected    []string // the files that the trial certainly gets from the copy
+	redirected    []string        // the files that the trial certainly gets from the copy
 }
 
 // isInUse reports whether the attempt runs the pinned code. k may be nil.
@@ -84,14 +82,8 @@ func namesFile(word, dir, name string) bool {
 func (at *attempt) withKeptCode(cmd exec.Command) (exec.Command, error) {
 	k, dir := at.program.kept, at.program.dir
 	if !k.isInUse() {
-		return cmd, nil
+		return at.withWatchedConfigs(cmd)
 	}
-	at.pooledDir = nil // the overlay is in the attempt's directory
-	attemptDir, err := filepath.Abs(at.dir)
-	if err != nil {
-		return cmd, err
-	}
-	k.overlay.Dir = filepath.Join(attemptDir, "overlay")
 	var files []code.OverlaidFile
 	cmd.Argv = slices.Clone(cmd.Argv)
 	for _, f := range k.files {
@@ -113,30 +105,41 @@ func (at *attempt) withKeptCode(cmd exec.Command) (exec.Command, error) {
 			cmd.Path = file.Copy
 		}
 	}
-	cmd.Env = append(slices.Clip(cmd.Env), environ.Prepend(append(os.Environ(), cmd.Env...), "PYTHONPATH", k.overlay.Dir))
 	cmd.Warm = false // a fork would not load the overlay
 	if !slices.ContainsFunc(k.edited, at.mayBeOwnWrite) {
 		at.editNote.Store(new(at.describeIgnoredEdit()))
 	}
-	return cmd, k.overlay.Create(files)
+	return at.withOverlay(cmd, files)
+}
+
+// withOverlay returns the command with an overlay of some files.
+func (at *attempt) withOverlay(cmd exec.Command, files []code.OverlaidFile) (exec.Command, error) {
+	at.pooledDir = nil // the overlay is in the attempt's directory
+	attemptDir, err := filepath.Abs(at.dir)
+	if err != nil {
+		return cmd, err
+	}
+	overlay := code.Overlay{Dir: filepath.Join(attemptDir, "overlay")}
+	at.program.overlay = overlay
+	at.codePin().ownFiles.follow(overlay)
+	cmd.Env = append(slices.Clip(cmd.Env), environ.Prepend(append(os.Environ(), cmd.Env...), "PYTHONPATH", overlay.Dir))
+	return cmd, overlay.Create(files)
 }
 
 // mayBeOwnWrite reports whether trials may have made the change of a pinned file. In a view, they write only their copy.
 func (at *attempt) mayBeOwnWrite(name string) bool {
 	k := at.program.kept
-	return at.view == nil && (k.alwaysWritten == nil || k.alwaysWritten[name] || slices.Contains(k.ownFiles, name))
+	return at.view == nil && (k.alwaysWritten == nil || k.alwaysWritten[name] || at.isOwnFile(name))
 }
-
-// writesText matches the calls by which Python could save a config file.
-var writesText = lazyregexp.New(`dump\w*\(|\.write\w*\(|\bfile=|(?:Conf|conf|cfg|config)\.save\(|\.to_(?:yaml|json)\(`)
 
 // mayBeStateOfTrials reports whether a changed config may have what earlier trials wrote. A trial that read the pinned text would write it back.
 func (at *attempt) mayBeStateOfTrials(name string) bool {
 	k := at.program.kept
-	if code.IsScript(name) || slices.Contains(k.redirected, name) || !slices.Contains(k.edited, name) || !at.mayBeOwnWrite(name) {
+	if code.IsScript(name) || slices.Contains(k.redirected, name) {
 		return false
 	}
-	return slices.Contains(k.ownFiles, name) || writesText().MatchString(at.agent.provenances.programIn(at, k.dir).Text())
+	isUnwatched := at.task.Warm && slices.Contains(k.edited, name) // a fork loads no overlay
+	return at.isOwnFile(name) || (isUnwatched && at.mayBeOwnWrite(name))
 }
 
 func (at *attempt) describeIgnoredEdit() string {
@@ -154,10 +157,10 @@ func (at *attempt) concludeKeptCode(began time.Time, out sweeps.Outcome, wasEdit
 	isWritten := func(name string) bool { return isWrittenSince(filepath.Join(at.program.dir, name), began) }
 	isUsersEdit := func(name string) bool {
 		path := filepath.Join(at.program.dir, name)
-		if slices.Contains(k.ownFiles, name) || k.overlay.WasWritten(path) {
+		if at.isOwnFile(name) {
 			return false
 		}
-		return !isWritten(name) || at.view != nil || (k.isInUse() && k.overlay.WasUsed(path) && !k.overlay.WasBypassed(path))
+		return !isWritten(name) || at.view != nil || (k.isInUse() && at.program.overlay.WasUsed(path) && !at.program.overlay.WasBypassed(path))
 	}
 	edits := slices.DeleteFunc(slices.Clone(k.edited), func(name string) bool { return !isUsersEdit(name) })
 	if len(k.edited) > 0 && len(edits) == 0 {
@@ -177,7 +180,7 @@ func (at *attempt) concludeKeptCode(began time.Time, out sweeps.Outcome, wasEdit
 		return wasEdited
 	}
 	return slices.ContainsFunc(k.sources.Files, func(f sweeps.SourceFile) bool {
-		return f.InVersion() && isWritten(f.Path) && (f.Omitted || at.mayHaveReadOriginal(f.Path) || k.overlay.WasBypassed(filepath.Join(at.program.dir, f.Path)))
+		return f.InVersion() && isWritten(f.Path) && (f.Omitted || at.mayHaveReadOriginal(f.Path) || at.program.overlay.WasBypassed(filepath.Join(at.program.dir, f.Path)))
 	})
 }
 
@@ -192,9 +195,9 @@ func (at *attempt) mayHaveReadOriginal(name string) bool {
 	case slices.Contains(k.unreplaced, name):
 		return true
 	case filepath.Ext(name) == ".py" || command.LoadsConfig(at.agent.provenances.programIn(at, k.dir).Text(), name): // Python need not open it
-		return !k.overlay.WasUsed("")
+		return !at.program.overlay.WasUsed("")
 	}
-	return !k.overlay.WasUsed(filepath.Join(at.program.dir, name))
+	return !at.program.overlay.WasUsed(filepath.Join(at.program.dir, name))
 }
 
 // provenanceWithKeptCode returns what an attempt has run, given what its project has.

@@ -40,7 +40,7 @@ type codePin struct {
 	// alwaysWritten are the files that were written during each finished attempt, so that trials may write them, as a wrapper with sed does.
 	// Their change counts as an edit only after an attempt has left them alone.
 	alwaysWritten     map[string]bool // nil before the first one
-	ownFiles          []string        // the files that an overlay has seen a trial write
+	ownFiles          ownFiles
 	hasComputedImport bool
 	checkedSources    string // the ID of the sources for which that is known
 	// These count the attempts that have ended, which the coordinator may not know yet when the next one starts.
@@ -130,7 +130,7 @@ func (at *attempt) findKeptCode() *keptCode {
 		return nil
 	}
 
-	kept := &keptCode{edited: modules, alwaysWritten: pin.alwaysWritten, ownFiles: pin.ownFiles}
+	kept := &keptCode{edited: modules, alwaysWritten: pin.alwaysWritten}
 	for _, f := range pin.sources.Files {
 		if f.Role == sweeps.FileOfVersion && code.DigestOf(filepath.Join(dir, f.Path)) != f.Digest {
 			kept.edited = append(kept.edited, f.Path)
@@ -244,21 +244,17 @@ func writePinnedTree(dir string, m mirror.Mirror, files []sweeps.SourceFile) err
 
 // recordCodeWrites learns from an attempt which of the pinned files trials may write, before the next one takes its slot.
 func (at *attempt) recordCodeWrites(began time.Time, out sweeps.Outcome) {
-	pin, kept := at.codePin(), at.program.kept
+	pin := at.codePin()
 	if pin == nil {
 		return
 	}
+	pin.ownFiles.release(at.program.overlay)
 	pin.mu.Lock()
 	defer pin.mu.Unlock()
 	written := map[string]bool{} // a new map, because attempts keep the earlier one
 	for _, f := range pin.sources.Files {
-		if !pin.covers(f) {
-			continue
-		}
-		path := filepath.Join(at.program.dir, f.Path)
-		written[f.Path] = (pin.alwaysWritten == nil || pin.alwaysWritten[f.Path]) && isWrittenSince(path, began)
-		if kept.isInUse() && kept.overlay.WasWritten(path) && !slices.Contains(pin.ownFiles, f.Path) {
-			pin.ownFiles = append(pin.ownFiles, f.Path)
+		if pin.covers(f) && (pin.alwaysWritten == nil || pin.alwaysWritten[f.Path]) && isWrittenSince(filepath.Join(at.program.dir, f.Path), began) {
+			written[f.Path] = true
 		}
 	}
 	if out.OK() { // a crash may precede the write

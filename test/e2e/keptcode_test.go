@@ -179,32 +179,40 @@ func TestCodeThatTrialsWriteIsNotKept(t *testing.T) {
 	}
 }
 
-// The third trial leaves the file alone, which does not make the earlier writes an edit.
 func TestAConfigThatTrialsUpdateIsNotKept(t *testing.T) {
 	t.Parallel()
-	script := gatedScript + `    if sys.argv[1] != "3":
-        with open("conf" + ".yaml", "w") as file:
+	const inPlace, byRenaming = `save("conf" + ".yaml")`, `save("new"); os.replace("new", "conf" + ".yaml")`
+	for name, c := range map[string]struct{ keys, skips, write, want string }{
+		"the third trial does not": {skips: "3", write: inPlace, want: "301 312 323 324"},
+		"the first trial does not": {skips: "1", write: inPlace, want: "301 302 313 324"},
+		"by renaming":              {write: byRenaming, want: "301 312 323 334"},
+		"warm":                     {keys: "warm: true\n", write: inPlace, want: "301 312 323 334"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			script := gatedScript + fmt.Sprintf(`    def save(path):
+        with open(path, "w") as file:
             json.dump({"number": config + 10}, file)
-`
-	p := newGatedProject(t, runsTrain, map[string]string{"train.py": script})
-	if o := p.runWith(func() {}).Want(t, 0); strings.Contains(o.Err, "earlier version") {
-		t.Error(o.Err)
+    if sys.argv[1] != %q:
+        %s
+`, c.skips, c.write)
+			p := newGatedProject(t, runsTrain+c.keys, map[string]string{"train.py": script})
+			if o := p.runWith(func() {}).Want(t, 0); strings.Contains(o.Err, "earlier version") {
+				t.Error(o.Err)
+			}
+			p.hasLosses(c.want)
+			p.swath("best", "s")
+		})
 	}
-	p.hasLosses("301 312 323 324")
-	p.swath("best", "s")
 }
 
-func TestAConfigEditDuringTheFirstTrialPicksNoWinner(t *testing.T) {
+// The file's time is the same as if the trial had written it.
+func TestAConfigEditDuringTheFirstTrialReachesNoTrial(t *testing.T) {
 	t.Parallel()
-	mayWrite := strings.Replace(gatedScript, `== "2"`, `== "1"`, 1)
-	p := newGatedProject(t, runsTrain, map[string]string{"train.py": mayWrite})
-	p.runWith(func() { p.edit("conf.yaml", `{"number": 10}`) })
-	p.hasLosses("301 212 303 304")
-	p.hasNoWinner("the results mix versions of the code")
-
-	p = newGatedProject(t, runsTrain, map[string]string{"train.py": strings.Replace(mayWrite, "file.write(", "str(", 1)})
+	p := newGatedProject(t, runsTrain, map[string]string{"train.py": strings.Replace(gatedScript, `== "2"`, `== "1"`, 1)})
 	p.runWith(func() { p.edit("conf.yaml", `{"number": 10}`) }).Want(t, 0)
 	p.hasLosses("301 302 303 304")
+	p.swath("best", "s").WantStdout(t, "x: 1")
 }
 
 func TestResumeTakesTheEditForARunningSweep(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"swath/internal/fileio"
@@ -49,13 +50,14 @@ func (o Overlay) WasUsed(path string) bool {
 // WasBypassed reports whether a process has read the file itself, because it was written after the overlay was created.
 func (o Overlay) WasBypassed(path string) bool { return o.hasRecord("bypassed", path) }
 
-// WasWritten reports whether a process has opened the file for writing.
-func (o Overlay) WasWritten(path string) bool { return o.hasRecord("written", path) }
+// WrittenFiles returns the real paths of the files that a process has opened for writing, or replaced.
+func (o Overlay) WrittenFiles() []string { return o.records("written") }
 
 func (o Overlay) hasRecord(list, path string) bool {
+	return slices.ContainsFunc(o.records(list), func(file string) bool { return path == "" || file == fileio.ResolveLinks(path) })
+}
+
+func (o Overlay) records(list string) []string {
 	paths, _ := os.ReadFile(filepath.Join(o.Dir, list)) // the first entry creates it
-	if path == "" {
-		return len(paths) > 0
-	}
-	return strings.Contains("\x00"+string(paths), "\x00"+fileio.ResolveLinks(path)+"\x00")
+	return strings.FieldsFunc(string(paths), func(r rune) bool { return r == 0 })
 }

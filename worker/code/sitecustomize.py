@@ -1,4 +1,4 @@
-"""Make this interpreter read copies in place of some files of a project, which keep their paths.
+"""Make this interpreter read copies in place of some files of a project, which keep their paths, and record its writes to them.
 
 overlay.go installs this module as sitecustomize. It imports nothing that a project's own module could shadow.
 """
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from typing import Any
 
 HERE = os.path.dirname(__file__)
-original_open, original_open_code, original_get_code = io.open, io.open_code, SourceFileLoader.get_code
+original_open, original_get_code = io.open, SourceFileLoader.get_code
 
 
 def read_bytes(path: str) -> bytes:
@@ -63,15 +63,24 @@ def find_copy(file: object) -> str | None:
     return copy
 
 
+def record_write(event: str, arguments: tuple[Any, ...]) -> None:
+    """Record a file that is opened for writing, or replaced. As an audit hook, this changes nothing that the script can see."""
+    if event == "os.rename":
+        path = listed_path(arguments[1])
+    elif event == "open" and arguments[2] & (os.O_WRONLY | os.O_RDWR):
+        path = listed_path(arguments[0])
+    else:
+        return
+    if path:
+        record("written", path)
+
+
 class Open:
     """The built-in function open. Like that, and unlike a Python function, it does not become a method of a class."""
 
     def __call__(self, file: object, mode: str = "r", *args: object, **kwargs: object) -> object:
         """Open the copy if the file is only read. The result has the name of the original."""
-        only_reads = set(mode) <= set("rbt")
-        if not only_reads and listed_path(file):
-            record("written", listed_path(file))
-        copy = find_copy(file) if only_reads else None
+        copy = find_copy(file) if set(mode) <= set("rbt") else None
         if copy:
             kwargs.setdefault("opener", lambda _, flags: os.open(copy, flags))
         untyped_open: Callable[..., object] = original_open
@@ -120,8 +129,9 @@ class MainScript:
         return SourceFileLoader("__main__", self.path)
 
 
-def install() -> None:
-    """Redirect all reads, and then run the module sitecustomize that this one hides."""
+def redirect_reads() -> None:
+    """Make all ways of reading a file find its copy."""
+    original_open_code = io.open_code
     builtins.open = io.open = Open()  # type: ignore[assignment]
     io.open_code = lambda path: original_open_code(find_copy(path) or path)
     SourceFileLoader.get_code = get_code  # type: ignore[assignment, method-assign]
@@ -130,6 +140,14 @@ def install() -> None:
     if copy and (not os.path.exists(script) or read_bytes(script) != read_bytes(copy)):
         hook: Any = MainScript
         sys.path_hooks.insert(0, hook)
+
+
+def install() -> None:
+    """Install the hooks, and then run the module sitecustomize that this one hides."""
+    if hasattr(sys, "addaudithook"):  # from Python 3.8 on, like io.open_code
+        sys.addaudithook(record_write)
+        if any(copy for copy, _ in COPIES.values()):
+            redirect_reads()
 
     sys.path[:] = [entry for entry in sys.path if entry != HERE]
     own = sys.modules.pop(__name__)
