@@ -23,8 +23,7 @@ func TestOrderOfBuilds(t *testing.T) {
 		{build("0.1.dev100+g00", 0), build("0.1.0", 0)},
 		{build("devel-ff", 1), build("devel-00", 2)},
 		{build("2.0.0", 0), {Version: "devel", Protocol: wire.Protocol + 1}},
-		{{Version: "2.0.0", Features: []string{"log-scale-step"}}, build("devel", 0)},
-		{{Version: "2.0.0", Features: []string{"zip"}}, {Version: "devel", Features: []string{"zip", "log-scale-step"}}},
+		{{Version: "2.0.0"}, build("devel", 0)},
 	} {
 		forward, known := pair[0].Compare(pair[1])
 		if backward, _ := pair[1].Compare(pair[0]); !known || forward >= 0 || backward <= 0 {

@@ -12,7 +12,6 @@ import (
 	"swath/cli/sweepfile"
 	"swath/internal/plural"
 	"swath/internal/suggest"
-	"swath/proto/wire"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -38,10 +37,6 @@ func planNewSearch(ctx context.Context, cl *home.Client, f *sweepfile.File, st *
 	mayChange := t.ended || (isInterrupted && !t.change.ChangesSpace) // the interrupted trials may be outside the new space
 	if !mayChange || st.Counts.Finished == 0 || !sweepfile.IsSubmittedByUser(cl, st) {
 		return nil, found, nil
-	}
-	// Compatibility: needed for protocol 1.
-	if protocol, err := cl.CoordinatorProtocol(ctx); err != nil || protocol < wire.Protocol {
-		return nil, found, err
 	}
 	var trials []*sweeps.Trial
 	if err := cl.Trials(ctx, string(st.ID), func(t *sweeps.Trial) bool { trials = append(trials, t); return true }); err != nil {

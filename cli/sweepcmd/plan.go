@@ -148,7 +148,7 @@ func (a *commands) printPlanNotes(ctx context.Context, f *sweepfile.File, opt pl
 	if least, b := f.Plan.FullLengthRunCap(), f.Spec.Budget; least > 0 && f.Spec.RunCap >= least {
 		a.Note("unless a trial gets there sooner, the last trials of run_cap promote the leader to %s=%s", b.Parameter, sweeps.FormatValue(b.Rungs[len(b.Rungs)-1]))
 	}
-	a.reportGuard(ctx, f.Spec)
+	a.reportGuard(f.Spec)
 	data, _ := f.ScanData() // reportRejections has the error
 	for _, d := range data {
 		a.Note("%s", d.Summary())
@@ -161,11 +161,7 @@ func (a *commands) printPlanNotes(ctx context.Context, f *sweepfile.File, opt pl
 }
 
 // reportGuard says whether the pruner has the guard.
-func (a *commands) reportGuard(ctx context.Context, file *spec.Spec) {
-	// Compatibility: needed for protocol 1.
-	if _, isOn := spec.Guard(file.EarlyTerminate); isOn && a.files.HasOlderCoordinator(ctx) {
-		file.RemoveDefaultGuard()
-	}
+func (a *commands) reportGuard(file *spec.Spec) {
 	if applies, isOn := spec.Guard(file.EarlyTerminate); isOn {
 		a.Note("early_terminate has the guard, so it stops only trials that cannot catch up")
 	} else if applies {

@@ -25,7 +25,7 @@ type artifactService struct {
 // UploadArtifacts sends the size limit, and then receives artifacts until the worker closes the stream. Each begins with a message that
 // offers the file, reports its removal, or starts its content.
 func (s *artifactService) UploadArtifacts(stream grpc.BidiStreamingServer[pb.UploadArtifactsRequest, pb.UploadArtifactsResponse]) error {
-	limit := &pb.UploadArtifactsResponse{Message: &pb.UploadArtifactsResponse_Limit{Limit: s.c.Files.Artifacts.MaxFileSize()}, TakesOffers: true}
+	limit := &pb.UploadArtifactsResponse{Message: &pb.UploadArtifactsResponse_Limit{Limit: s.c.Files.Artifacts.MaxFileSize()}}
 	if err := stream.Send(limit); err != nil {
 		return err
 	}

@@ -45,7 +45,7 @@ func (s *codeService) FindData(ctx context.Context, r *pb.FindDataRequest) (*pb.
 		return nil, err
 	}
 	found, err := s.c.Files.FindData(sweeps.SweepID(r.GetSweepId()), sweeps.Data{Digest: r.GetDigest(), Source: r.GetSource(), Stamp: r.GetStamp()})
-	return &pb.FindDataResponse{Known: found.HasManifest, Missing: found.MissingChunks, HasSource: found.HasSource, Programs: true}, err
+	return &pb.FindDataResponse{Known: found.HasManifest, Missing: found.MissingChunks, HasSource: found.HasSource}, err
 }
 
 func (s *codeService) GetSourceText(ctx context.Context, r *pb.GetSourceTextRequest) (*pb.GetSourceTextResponse, error) {

@@ -76,24 +76,3 @@ func TestARefusedWorkerIsNamedUntilItIsUpgraded(t *testing.T) {
 		t.Errorf("after it was accepted, the reason is %q, and the warnings are %q", reason, warnings)
 	}
 }
-
-// Compatibility: needed for protocol 1.
-func TestValidationSplitWaitsForAnUpgradedWorker(t *testing.T) {
-	t.Parallel()
-	_, client := serve(t, storetest.NewMem())
-	sub := submission("s", 1)
-	sub.Source = []byte("{trainer: vit, method: grid, parameters: {val_fraction: {value: 0.1}}}")
-	if _, err := client.Submit(t.Context(), sub); err != nil {
-		t.Fatal(err)
-	}
-	greeting := hello("old", 1)
-	greeting.Protocol = 1
-	hear[wire.Welcome](session(t, client, greeting))
-
-	upgraded := session(t, client, hello("new", 1))
-	hear[wire.Welcome](upgraded)
-	hear[wire.Task](upgraded)
-	if start := hear[wire.Start](upgraded); start.Ref.Attempt != 1 {
-		t.Errorf("the upgraded worker gets attempt %d, want the first", start.Ref.Attempt)
-	}
-}

@@ -56,7 +56,7 @@ func (s *stateStore) migrateSweep(tx *bbolt.Tx, number []byte, sw *sweeps.Sweep)
 	sw.ExactComparisons = !slices.Contains(former.Features, "rounded-constraints")
 	sw.ExactSteps = true
 	sw.HadSoftLimit = slices.Contains(former.Features, "time_limit.soft")
-	sw.Code.Config = sweeps.ParseConfigRule(string(sw.Code.Config))
+	sw.Code.Config = sweeps.ConfigRule(strings.TrimSuffix(string(sw.Code.Config), "-only")) // it kept the sweep from older workers
 	sw.Source = withByteOrderMark(sw.Source)
 	for i, v := range sw.Versions {
 		sw.Versions[i].Source = withByteOrderMark(v.Source)

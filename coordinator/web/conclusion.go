@@ -132,11 +132,10 @@ const maxGroups = 20
 
 // importances divides the variance of the objective among the parameters; see [analysis.Importances].
 type importances struct {
-	Trials      int    `json:"trials"` // how many trials or settings were compared
-	Unit        string `json:"unit"`   // "trial" or "setting"
-	TotalTrials int    `json:"of"`     // how many trials there are
-	// Compatibility: needed for protocol 1.
-	Best              int          `json:"best"` // the schema requires it, but the estimate does not depend on it
+	Trials            int          `json:"trials"` // how many trials or settings were compared
+	Unit              string       `json:"unit"`   // "trial" or "setting"
+	TotalTrials       int          `json:"of"`     // how many trials there are
+	Best              int          `json:"best"`   // the schema requires it, but the estimate does not depend on it
 	PenalizedTrials   int          `json:"penalized"`
 	ExplainedVariance float64      `json:"explained"`
 	Note              string       `json:"note"`

@@ -25,7 +25,7 @@ func everyField[T any](t *testing.T, send func(*T) (T, error), opts ...cmp.Optio
 	}
 	// Only the coordinator averages values and converts units.
 	opts = append(opts, cmpopts.IgnoreFields(sweeps.MetricRule{}, "Window", "Unit"))
-	opts = append(opts, cmpopts.IgnoreFields(sweeps.Outcome{}, "Overtrained", "NeedsPlainRun"), cmpopts.IgnoreFields(sweeps.Worker{}, "HasProtocol1")) // the coordinator sets them
+	opts = append(opts, cmpopts.IgnoreFields(sweeps.Outcome{}, "Overtrained", "NeedsPlainRun")) // the coordinator sets them
 	if diff := cmp.Diff(*want, got, opts...); diff != "" {
 		t.Errorf("a %T changes on the wire (-sent +received):\n%s", got, diff)
 	}

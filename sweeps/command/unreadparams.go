@@ -24,7 +24,7 @@ var (
 		`\bfire\b|plac\b|tyro|simple_parsing|draccus|pyrallis|\bgin\b|sacred|optuna|\bray\b|exec\(|runpy|stdin|(?-i:\binput\()|subprocess`)
 	// importedModules matches the module of "from a import b", or the list of "import a, b as c".
 	importedModules = lazyregexp.New(`\bfrom[ \t]+([\w.]+)[ \t]+import\b|\bimport[ \t]+([^\n;]+)`)
-	// passiveModule matches the common modules that never read the command line by themselves. Any other one may.
+	// passiveModule matches the common modules that never read the command line. Any other one may.
 	passiveModule = lazyregexp.New(`^(?:__future__|abc|argparse|collections|configparser|contextlib|copy|csv|dataclasses|datetime|enum|functools|gc|glob|gzip|hashlib|io|` +
 		`itertools|json|logging|math|multiprocessing|os|pathlib|pickle|pprint|random|re|shutil|statistics|string|sys|tempfile|time|tomllib|types|typing|warnings|` +
 		`catboost|cv2|datasets|einops|flax|h5py|jax|joblib|keras|lightgbm|matplotlib|numpy|optax|pandas|PIL|scipy|seaborn|sklearn|tensorflow|timm|torch|` +

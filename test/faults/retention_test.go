@@ -121,7 +121,7 @@ func (r *run) checkRetention() {
 			break
 		}
 	}
-	if len(r.mounts) == 0 && *faultReleased == "" { // the release deletes beaten models at once
+	if len(r.mounts) == 0 {
 		for index, t := range trials {
 			if lost := r.missing(r.bestModels(map[int]trial{index: t})); len(lost) > 0 {
 				r.t.Errorf("lost a model although the disks have room: %s has no copy", lost[0])

@@ -10,7 +10,7 @@ import (
 )
 
 // The release cannot open a migrated home, so a run of this build must not hand a sweep over to it.
-// Compatibility: needed for protocol 1.
+// Compatibility: needed for protocol 2.
 func TestAReleasedRunFinishesOnAMigratedHome(t *testing.T) {
 	if *faultReleased == "" {
 		t.Skip("needs -fault.released")

@@ -70,9 +70,6 @@ type reply struct {
 type welcomeReply struct {
 	Protocol int
 	Attempts []Attempt
-	// Seats is always true. It tells an agent of protocol 1 that the keeper gives attempts their slot and port.
-	// Compatibility: needed for protocol 1.
-	Seats bool
 }
 
 // Attempt is an attempt that the keeper keeps, as an agent that connects sees it.

@@ -255,9 +255,7 @@ type UploadArtifactsResponse struct {
 	//	*UploadArtifactsResponse_Limit
 	//	*UploadArtifactsResponse_Recorded
 	//	*UploadArtifactsResponse_Wanted
-	Message isUploadArtifactsResponse_Message `protobuf_oneof:"message"`
-	// Compatibility: needed for protocol 1.
-	TakesOffers   bool `protobuf:"varint,3,opt,name=takes_offers,json=takesOffers,proto3" json:"takes_offers,omitempty"` // always true with limit
+	Message       isUploadArtifactsResponse_Message `protobuf_oneof:"message"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -322,13 +320,6 @@ func (x *UploadArtifactsResponse) GetWanted() bool {
 		if x, ok := x.Message.(*UploadArtifactsResponse_Wanted); ok {
 			return x.Wanted
 		}
-	}
-	return false
-}
-
-func (x *UploadArtifactsResponse) GetTakesOffers() bool {
-	if x != nil {
-		return x.TakesOffers
 	}
 	return false
 }
@@ -643,13 +634,12 @@ const file_swath_v1_artifact_proto_rawDesc = "" +
 	"\rArtifactOffer\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x126\n" +
 	"\bmodified\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\bmodified\x12\x1b\n" +
-	"\tlink_only\x18\x03 \x01(\bR\blinkOnly\"\x97\x01\n" +
+	"\tlink_only\x18\x03 \x01(\bR\blinkOnly\"\x88\x01\n" +
 	"\x17UploadArtifactsResponse\x12\x16\n" +
 	"\x05limit\x18\x01 \x01(\x03H\x00R\x05limit\x12\x1c\n" +
 	"\brecorded\x18\x02 \x01(\bH\x00R\brecorded\x12\x18\n" +
-	"\x06wanted\x18\x04 \x01(\bH\x00R\x06wanted\x12!\n" +
-	"\ftakes_offers\x18\x03 \x01(\bR\vtakesOffersB\t\n" +
-	"\amessage\"B\n" +
+	"\x06wanted\x18\x04 \x01(\bH\x00R\x06wantedB\t\n" +
+	"\amessageJ\x04\b\x03\x10\x04R\ftakes_offers\"B\n" +
 	"\x14ListArtifactsRequest\x12\x14\n" +
 	"\x05sweep\x18\x01 \x01(\tR\x05sweep\x12\x14\n" +
 	"\x05trial\x18\x02 \x01(\tR\x05trial\"O\n" +

@@ -295,11 +295,9 @@ func (*UploadCheckpointResponse_Shared) isUploadCheckpointResponse_Message() {}
 
 // ReadCheckpointRequest names a file.
 type ReadCheckpointRequest struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Digest string                 `protobuf:"bytes,1,opt,name=digest,proto3" json:"digest,omitempty"`
-	Offset int64                  `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
-	// Compatibility: needed for protocol 1.
-	KnowsShared   bool `protobuf:"varint,3,opt,name=knows_shared,json=knowsShared,proto3" json:"knows_shared,omitempty"` // always true
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Digest        string                 `protobuf:"bytes,1,opt,name=digest,proto3" json:"digest,omitempty"`
+	Offset        int64                  `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -346,13 +344,6 @@ func (x *ReadCheckpointRequest) GetOffset() int64 {
 		return x.Offset
 	}
 	return 0
-}
-
-func (x *ReadCheckpointRequest) GetKnowsShared() bool {
-	if x != nil {
-		return x.KnowsShared
-	}
-	return false
 }
 
 // ReadCheckpointResponse is a piece of the file.
@@ -1170,11 +1161,10 @@ const file_swath_v1_checkpoint_proto_rawDesc = "" +
 	"\brecorded\x18\x02 \x01(\bH\x00R\brecorded\x12\x1a\n" +
 	"\arefused\x18\x03 \x01(\tH\x00R\arefused\x12.\n" +
 	"\x06shared\x18\x04 \x01(\v2\x14.swath.v1.SharedCopyH\x00R\x06sharedB\t\n" +
-	"\amessage\"j\n" +
+	"\amessage\"[\n" +
 	"\x15ReadCheckpointRequest\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12\x16\n" +
-	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12!\n" +
-	"\fknows_shared\x18\x03 \x01(\bR\vknowsShared\",\n" +
+	"\x06offset\x18\x02 \x01(\x03R\x06offsetJ\x04\b\x03\x10\x04R\fknows_shared\",\n" +
 	"\x16ReadCheckpointResponse\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\fR\x04data\"D\n" +
 	"\x16ListCheckpointsRequest\x12\x14\n" +

@@ -566,12 +566,10 @@ func (x *LocateDataResponse) GetLater() bool {
 
 // FindDataResponse says what the coordinator lacks.
 type FindDataResponse struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	Known     bool                   `protobuf:"varint,1,opt,name=known,proto3" json:"known,omitempty"`                          // the coordinator has the manifest
-	Missing   []int64                `protobuf:"varint,2,rep,packed,name=missing,proto3" json:"missing,omitempty"`               // numbers of pieces, as the manifest lists them from 0
-	HasSource bool                   `protobuf:"varint,3,opt,name=has_source,json=hasSource,proto3" json:"has_source,omitempty"` // nothing is missing, because the coordinator reads the data from source
-	// Compatibility: needed for protocol 1.
-	Programs      bool `protobuf:"varint,4,opt,name=programs,proto3" json:"programs,omitempty"` // always true
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Known         bool                   `protobuf:"varint,1,opt,name=known,proto3" json:"known,omitempty"`                          // the coordinator has the manifest
+	Missing       []int64                `protobuf:"varint,2,rep,packed,name=missing,proto3" json:"missing,omitempty"`               // numbers of pieces, as the manifest lists them from 0
+	HasSource     bool                   `protobuf:"varint,3,opt,name=has_source,json=hasSource,proto3" json:"has_source,omitempty"` // nothing is missing, because the coordinator reads the data from source
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -623,13 +621,6 @@ func (x *FindDataResponse) GetMissing() []int64 {
 func (x *FindDataResponse) GetHasSource() bool {
 	if x != nil {
 		return x.HasSource
-	}
-	return false
-}
-
-func (x *FindDataResponse) GetPrograms() bool {
-	if x != nil {
-		return x.Programs
 	}
 	return false
 }
@@ -769,13 +760,12 @@ const file_swath_v1_code_proto_rawDesc = "" +
 	"\x04have\x18\x04 \x03(\tR\x04have\"D\n" +
 	"\x12LocateDataResponse\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x14\n" +
-	"\x05later\x18\x02 \x01(\bR\x05later\"}\n" +
+	"\x05later\x18\x02 \x01(\bR\x05later\"q\n" +
 	"\x10FindDataResponse\x12\x14\n" +
 	"\x05known\x18\x01 \x01(\bR\x05known\x12\x18\n" +
 	"\amissing\x18\x02 \x03(\x03R\amissing\x12\x1d\n" +
 	"\n" +
-	"has_source\x18\x03 \x01(\bR\thasSource\x12\x1a\n" +
-	"\bprograms\x18\x04 \x01(\bR\bprograms\"g\n" +
+	"has_source\x18\x03 \x01(\bR\thasSourceJ\x04\b\x04\x10\x05R\bprograms\"g\n" +
 	"\x12UploadCodeResponse\x12\x14\n" +
 	"\x04have\x18\x01 \x01(\x03H\x00R\x04have\x12\x14\n" +
 	"\x04kept\x18\x02 \x01(\bH\x00R\x04kept\x12\x1a\n" +

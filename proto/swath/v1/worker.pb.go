@@ -508,12 +508,10 @@ type Hello struct {
 	OwnGpu  bool   `protobuf:"varint,16,opt,name=own_gpu,json=ownGpu,proto3" json:"own_gpu,omitempty"`
 	Address string `protobuf:"bytes,18,opt,name=address,proto3" json:"address,omitempty"` // the host name or IP address by which other machines reach the worker's trials
 	// term and coordinator are those of the Welcome with the highest term that the worker got from the coordinator of this home.
-	Term        int64  `protobuf:"varint,20,opt,name=term,proto3" json:"term,omitempty"`
-	Coordinator string `protobuf:"bytes,21,opt,name=coordinator,proto3" json:"coordinator,omitempty"`
-	GpusUnknown bool   `protobuf:"varint,22,opt,name=gpus_unknown,json=gpusUnknown,proto3" json:"gpus_unknown,omitempty"` // the driver does not answer, so gpus may lack devices of the machine
-	Protocol    int32  `protobuf:"varint,25,opt,name=protocol,proto3" json:"protocol,omitempty"`                          // the coordinator refuses a worker whose number differs from its own by more than one
-	// Compatibility: needed for protocol 1.
-	Features      []string `protobuf:"bytes,24,rep,name=features,proto3" json:"features,omitempty"`
+	Term          int64  `protobuf:"varint,20,opt,name=term,proto3" json:"term,omitempty"`
+	Coordinator   string `protobuf:"bytes,21,opt,name=coordinator,proto3" json:"coordinator,omitempty"`
+	GpusUnknown   bool   `protobuf:"varint,22,opt,name=gpus_unknown,json=gpusUnknown,proto3" json:"gpus_unknown,omitempty"` // the driver does not answer, so gpus may lack devices of the machine
+	Protocol      int32  `protobuf:"varint,25,opt,name=protocol,proto3" json:"protocol,omitempty"`                          // the coordinator refuses a worker whose number differs from its own by more than one
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -693,13 +691,6 @@ func (x *Hello) GetProtocol() int32 {
 		return x.Protocol
 	}
 	return 0
-}
-
-func (x *Hello) GetFeatures() []string {
-	if x != nil {
-		return x.Features
-	}
-	return nil
 }
 
 // Agent is the process that runs as a worker. If a worker's home was copied, two processes have the
@@ -1174,10 +1165,8 @@ type Task struct {
 	Warm      bool                 `protobuf:"varint,23,opt,name=warm,proto3" json:"warm,omitempty"`           // trials are forked from a process that has done the program's imports, where that is safe
 	Grace     *durationpb.Duration `protobuf:"bytes,30,opt,name=grace,proto3" json:"grace,omitempty"`          // between SIGTERM and SIGKILL; 0 for the worker's default
 	// outputs are glob patterns of the paths that are private to each trial.
-	Outputs    []string `protobuf:"bytes,41,rep,name=outputs,proto3" json:"outputs,omitempty"`
-	StartsOver bool     `protobuf:"varint,42,opt,name=starts_over,json=startsOver,proto3" json:"starts_over,omitempty"` // an interrupted trial does not resume, so its checkpoint need not be complete
-	// Compatibility: needed for protocol 1.
-	FinalValues     bool                   `protobuf:"varint,43,opt,name=final_values,json=finalValues,proto3" json:"final_values,omitempty"`               // always true
+	Outputs         []string               `protobuf:"bytes,41,rep,name=outputs,proto3" json:"outputs,omitempty"`
+	StartsOver      bool                   `protobuf:"varint,42,opt,name=starts_over,json=startsOver,proto3" json:"starts_over,omitempty"`                  // an interrupted trial does not resume, so its checkpoint need not be complete
 	Settings        []string               `protobuf:"bytes,44,rep,name=settings,proto3" json:"settings,omitempty"`                                         // config files that have each trial's parameters
 	Sources         *SourceText            `protobuf:"bytes,45,opt,name=sources,proto3" json:"sources,omitempty"`                                           // the record that code names, without its text
 	OutputsGuess    string                 `protobuf:"bytes,46,opt,name=outputs_guess,json=outputsGuess,proto3" json:"outputs_guess,omitempty"`             // the model from which swath has guessed outputs; empty if the user has written them
@@ -1414,13 +1403,6 @@ func (x *Task) GetStartsOver() bool {
 	return false
 }
 
-func (x *Task) GetFinalValues() bool {
-	if x != nil {
-		return x.FinalValues
-	}
-	return false
-}
-
 func (x *Task) GetSettings() []string {
 	if x != nil {
 		return x.Settings
@@ -1487,8 +1469,6 @@ type Start struct {
 	// from is the checkpoint that the attempt resumes from. The worker downloads the checkpoint,
 	// unless it still has a copy, into the checkpoint directory before the process starts.
 	From *Checkpoint `protobuf:"bytes,8,opt,name=from,proto3" json:"from,omitempty"`
-	// Compatibility: needed for protocol 1.
-	FallsBack bool `protobuf:"varint,25,opt,name=falls_back,json=fallsBack,proto3" json:"falls_back,omitempty"` // always true
 	// local_since is the first attempt whose unsent checkpoint is newer than from, and was not discarded. A worker that has
 	// such a checkpoint resumes from it. With 0, it does not.
 	LocalSince int32       `protobuf:"varint,26,opt,name=local_since,json=localSince,proto3" json:"local_since,omitempty"`
@@ -1601,13 +1581,6 @@ func (x *Start) GetFrom() *Checkpoint {
 		return x.From
 	}
 	return nil
-}
-
-func (x *Start) GetFallsBack() bool {
-	if x != nil {
-		return x.FallsBack
-	}
-	return false
 }
 
 func (x *Start) GetLocalSince() int32 {
@@ -3011,7 +2984,7 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x15request_shared_report\x18\n" +
 	" \x01(\v2\x1d.swath.v1.RequestSharedReportH\x00R\x13requestSharedReport\x12=\n" +
 	"\rrequest_chunk\x18\v \x01(\v2\x16.swath.v1.RequestChunkH\x00R\frequestChunkB\t\n" +
-	"\amessage\"\x8a\x06\n" +
+	"\amessage\"\xfe\x05\n" +
 	"\x05Hello\x12\x1b\n" +
 	"\tworker_id\x18\x01 \x01(\tR\bworkerId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -3034,11 +3007,10 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x04term\x18\x14 \x01(\x03R\x04term\x12 \n" +
 	"\vcoordinator\x18\x15 \x01(\tR\vcoordinator\x12!\n" +
 	"\fgpus_unknown\x18\x16 \x01(\bR\vgpusUnknown\x12\x1a\n" +
-	"\bprotocol\x18\x19 \x01(\x05R\bprotocol\x12\x1a\n" +
-	"\bfeatures\x18\x18 \x03(\tR\bfeatures\x1a9\n" +
+	"\bprotocol\x18\x19 \x01(\x05R\bprotocol\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01J\x04\b\x11\x10\x12J\x04\b\x13\x10\x14J\x04\b\x17\x10\x18R\x05tasksR\x04dataR\rdefine_by_run\"W\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01J\x04\b\x18\x10\x19J\x04\b\x11\x10\x12J\x04\b\x13\x10\x14J\x04\b\x17\x10\x18R\bfeaturesR\x05tasksR\x04dataR\rdefine_by_run\"W\n" +
 	"\x05Agent\x12\x14\n" +
 	"\x05place\x18\x01 \x01(\tR\x05place\x12\x12\n" +
 	"\x04file\x18\x02 \x01(\tR\x04file\x12\x12\n" +
@@ -3067,7 +3039,7 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\asilence\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\asilence\"X\n" +
 	"\x05Usage\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12'\n" +
-	"\x06points\x18\x02 \x03(\v2\x0f.swath.v1.PointR\x06points\"\xdf\t\n" +
+	"\x06points\x18\x02 \x03(\v2\x0f.swath.v1.PointR\x06points\"\xd0\t\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x1d\n" +
 	"\n" +
@@ -3100,8 +3072,7 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x05grace\x18\x1e \x01(\v2\x19.google.protobuf.DurationR\x05grace\x12\x18\n" +
 	"\aoutputs\x18) \x03(\tR\aoutputs\x12\x1f\n" +
 	"\vstarts_over\x18* \x01(\bR\n" +
-	"startsOver\x12!\n" +
-	"\ffinal_values\x18+ \x01(\bR\vfinalValues\x12\x1a\n" +
+	"startsOver\x12\x1a\n" +
 	"\bsettings\x18, \x03(\tR\bsettings\x12.\n" +
 	"\asources\x18- \x01(\v2\x14.swath.v1.SourceTextR\asources\x12#\n" +
 	"\routputs_guess\x18. \x01(\tR\foutputsGuess\x12?\n" +
@@ -3110,7 +3081,7 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\radded_outputs\x181 \x03(\tR\faddedOutputs\x1a6\n" +
 	"\bEnvEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9b\x05\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01J\x04\b+\x10,R\ffinal_values\"\x8e\x05\n" +
 	"\x05Start\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12\x19\n" +
 	"\btrial_id\x18\x02 \x01(\tR\atrialId\x12\x1f\n" +
@@ -3123,16 +3094,15 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\atimeout\x18\x16 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x12)\n" +
 	"\x10timeout_finishes\x18\x17 \x01(\bR\x0ftimeoutFinishes\x123\n" +
 	"\alongest\x18\x18 \x01(\v2\x19.google.protobuf.DurationR\alongest\x12(\n" +
-	"\x04from\x18\b \x01(\v2\x14.swath.v1.CheckpointR\x04from\x12\x1d\n" +
-	"\n" +
-	"falls_back\x18\x19 \x01(\bR\tfallsBack\x12\x1f\n" +
+	"\x04from\x18\b \x01(\v2\x14.swath.v1.CheckpointR\x04from\x12\x1f\n" +
 	"\vlocal_since\x18\x1a \x01(\x05R\n" +
 	"localSince\x12\x1a\n" +
 	"\breplaced\x18) \x01(\x05R\breplaced\x12,\n" +
 	"\x06shared\x18( \x01(\v2\x14.swath.v1.SharedCopyR\x06shared\x12'\n" +
 	"\x0fretries_crashes\x18* \x01(\bR\x0eretriesCrashes\x12#\n" +
-	"\rduring_outage\x18+ \x01(\bR\fduringOutageJ\x04\b\x04\x10\bJ\x04\b\t\x10\n" +
+	"\rduring_outage\x18+ \x01(\bR\fduringOutageJ\x04\b\x19\x10\x1aJ\x04\b\x04\x10\bJ\x04\b\t\x10\n" +
 	"R\n" +
+	"falls_backR\n" +
 	"sweep_nameR\x06sourceR\x04fileR\bwork_dirR\x04code\"\x13\n" +
 	"\x11RequestFileReport\"\x15\n" +
 	"\x13RequestSharedReport\"`\n" +
