@@ -138,8 +138,7 @@ func (at *attempt) mayBeStateOfTrials(name string) bool {
 	if code.IsScript(name) || slices.Contains(k.redirected, name) {
 		return false
 	}
-	isUnwatched := at.task.Warm && slices.Contains(k.edited, name) // a fork loads no overlay
-	return at.isOwnFile(name) || (isUnwatched && at.mayBeOwnWrite(name))
+	return at.isOwnFile(name) || (slices.Contains(k.edited, name) && at.mayBeOwnWrite(name) && !at.canWatchConfigs())
 }
 
 func (at *attempt) describeIgnoredEdit() string {

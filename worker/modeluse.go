@@ -69,14 +69,20 @@ func (at *attempt) obstacleToOutputs(dir string, entries sweeps.Outputs, size in
 		return "the script runs in a container"
 	case isKnown && free < needed:
 		return fmt.Sprintf("the swath home of worker %s has %s free, and the models need %s", at.agent.cfg.Name, bytesize.Format(free), bytesize.Format(needed))
-	case at.task.NeedsView():
-		return ""
 	}
-	project := at.viewProject(dir)
-	project.Outputs = entries
-	if err := view.Check(at.dir, project, at.searchableText()); err != nil {
+	if err := at.checkView(dir, entries); err != nil {
 		problem, _, _ := strings.Cut(err.Error(), "; hint: ")
 		return problem
 	}
 	return ""
+}
+
+// checkView returns an error if more entries of outputs would put the script into a view in which it does not work.
+func (at *attempt) checkView(dir string, entries sweeps.Outputs) error {
+	if at.task.NeedsView() {
+		return nil
+	}
+	project := at.viewProject(dir)
+	project.Outputs = entries
+	return view.Check(at.dir, project, at.searchableText())
 }

@@ -3,6 +3,7 @@ package worker
 import (
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 
 	"swath/internal/fileio"
@@ -47,11 +48,11 @@ func (at *attempt) isOwnFile(name string) bool {
 // withWatchedConfigs returns the command of an attempt that runs the project's own code, so that its writes to the pinned configs are recorded.
 func (at *attempt) withWatchedConfigs(cmd exec.Command) (exec.Command, error) {
 	pin := at.codePin()
-	if pin == nil || at.view != nil || at.task.Warm {
+	if pin == nil || at.view != nil {
 		return cmd, nil
 	}
 	pin.mu.Lock()
-	files := pin.sources.Files
+	files, isEarly := pin.sources.Files, at.start.Ref.Index < firstTrials || pin.alwaysWritten == nil
 	pin.mu.Unlock()
 	var configs []code.OverlaidFile
 	for _, f := range files {
@@ -59,8 +60,14 @@ func (at *attempt) withWatchedConfigs(cmd exec.Command) (exec.Command, error) {
 			configs = append(configs, code.OverlaidFile{Path: filepath.Join(at.program.dir, f.Path)})
 		}
 	}
-	if configs == nil {
+	if configs == nil || !isEarly || !at.canWatchConfigs() { // the watch slows some of Python's functions, such as deepcopy
 		return cmd, nil
 	}
 	return at.withOverlay(cmd, configs)
+}
+
+// canWatchConfigs reports whether a trial would load an overlay, and run as it does without one. A fork loads none, and a wrapper may set
+// PYTHONPATH only if that is empty.
+func (at *attempt) canWatchConfigs() bool {
+	return !at.task.Warm && !strings.Contains(at.searchableText(), "PYTHONPATH")
 }

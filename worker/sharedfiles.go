@@ -12,6 +12,7 @@ import (
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/worker/sharedfiles"
+	"swath/worker/view"
 )
 
 // watchWrites watches what one of a sweep's first trials writes in its project, from now on. If the sweep may get more outputs, this worker
@@ -83,7 +84,11 @@ func (at *attempt) functionSharedFilesHint(f *functionSummary, c *sharedfiles.Co
 
 // privateCopyRemedy returns the hint that gives each trial its own copy of some files.
 func (at *attempt) privateCopyRemedy(dir string, files []string) string {
-	return at.writeWatcherFor(dir).Remedy(at.outputPaths(dir), files...)
+	project := at.outputPaths(dir)
+	if view.MaySearch(at.searchableText()) {
+		project.HidesFromSearch = func(entries sweeps.Outputs) bool { return at.checkView(dir, entries) != nil }
+	}
+	return at.writeWatcherFor(dir).Remedy(project, files...)
 }
 
 func describeCollision(c *sharedfiles.Collision, dir, remedy string) sweeps.Hint {

@@ -42,7 +42,7 @@ func (a *Loader) addOutputs(draft *spec.Draft, source []byte, dir string, typed 
 		text = view.SearchableText(script, task, trials...)
 	}
 	project := view.Project{Dir: dir, Root: code.RepositoryOf(dir), Files: script.Files(), Outputs: proposal.Entries}
-	if err := view.Check(nearestDir(a.Config.Home), project, text); err != nil {
+	if err := view.Check(code.NearestDir(a.Config.Home, fileio.IsDir), project, text); err != nil { // the home need not exist yet
 		draft.Outputs.IsDisabled = true
 		a.Warn("trials share %s, and their models are not stored, because `outputs` cannot work here: %s", proposal.Entries[0], sweeps.BreakMessageIntoLines(err.Error()))
 	}
@@ -81,12 +81,4 @@ func (f *File) firstParams() (trials []sweeps.Params) {
 		trials = append(trials, p.Params)
 	}
 	return trials
-}
-
-// nearestDir returns a directory, or its nearest parent that exists.
-func nearestDir(dir string) string {
-	for !fileio.IsDir(dir) && dir != filepath.Dir(dir) {
-		dir = filepath.Dir(dir)
-	}
-	return dir
 }

@@ -27,6 +27,8 @@ var (
 	// passiveModule matches the common modules that never read the command line. Any other one may.
 	passiveModule = lazyregexp.New(`^(?:__future__|abc|argparse|collections|configparser|contextlib|copy|csv|dataclasses|datetime|enum|functools|gc|glob|gzip|hashlib|io|` +
 		`itertools|json|logging|math|multiprocessing|os|pathlib|pickle|pprint|random|re|shutil|statistics|string|sys|tempfile|time|tomllib|types|typing|warnings|` +
+		`array|ast|asyncio|atexit|base64|bisect|bz2|codecs|concurrent|decimal|fnmatch|fractions|heapq|inspect|lzma|numbers|operator|platform|queue|resource|` +
+		`secrets|signal|socket|sqlite3|struct|tarfile|textwrap|threading|traceback|unicodedata|urllib|uuid|weakref|xml|zipfile|zlib|` +
 		`catboost|cv2|datasets|einops|flax|h5py|jax|joblib|keras|lightgbm|matplotlib|numpy|optax|pandas|PIL|scipy|seaborn|sklearn|tensorflow|timm|torch|` +
 		`torchaudio|torchvision|tqdm|transformers|wandb|xgboost|yaml)$`)
 	// fileVariable matches the name of a config file that a source takes from a variable.

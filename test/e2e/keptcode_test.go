@@ -206,6 +206,15 @@ func TestAConfigThatTrialsUpdateIsNotKept(t *testing.T) {
 	}
 }
 
+func TestAWrapperKeepsItsDefaultForPythonPath(t *testing.T) {
+	t.Parallel()
+	p := newGatedProject(t, "command: [sh, run.sh, '${x}']\n", map[string]string{
+		"run.sh": `PYTHONPATH="${PYTHONPATH:-src}" exec python3 train.py $1`, "src/extra.py": "", "train.py": "import extra\n" + gatedScript,
+	})
+	p.runWith(func() {}).Want(t, 0)
+	p.hasLosses("301 302 303 304")
+}
+
 // The file's time is the same as if the trial had written it.
 func TestAConfigEditDuringTheFirstTrialReachesNoTrial(t *testing.T) {
 	t.Parallel()

@@ -38,7 +38,7 @@ func compiledFiles(dir, commands string) (paths []string) {
 	}
 	compiler := call[1]
 	isModule := func(dir string) bool { return fileio.IsFile(filepath.Join(dir, manifests[compiler])) }
-	root := nearestDir(dir, isModule) + string(filepath.Separator)                   // with the separator, the walk follows a root that is a link
+	root := NearestDir(dir, isModule) + string(filepath.Separator)                   // with the separator, the walk follows a root that is a link
 	_ = filepath.WalkDir(root, func(path string, entry fs.DirEntry, _ error) error { // a compiler cannot use what is unreadable
 		if path == root {
 			return nil

@@ -24,7 +24,7 @@ var (
 
 // A dataset may have terabytes, so only a sample of it is read.
 const (
-	sampledFiles  = 500 // spread over all files; as many large ones are added
+	sampledFiles  = 5000 // spread over all files; as many large ones are added
 	sampledBytes  = 128 << 20
 	blocksPerFile = 16
 	logStartBytes = 1 << 20
@@ -74,7 +74,7 @@ func copyBlocks(to io.Writer, file string, size, limit int64) {
 	if err != nil {
 		return
 	}
-	defer f.Close()
+	defer func() { _ = f.Close() }() // opened for reading
 	block := min(size, limit/blocksPerFile)
 	for at := int64(0); at < size; at += max(block, size/blocksPerFile) {
 		_, _ = io.Copy(to, io.NewSectionReader(f, at, block))

@@ -14,14 +14,14 @@ import (
 
 // RepositoryOf returns the root of the git work tree that has a directory, or the directory itself if there is none.
 func RepositoryOf(dir string) string {
-	return nearestDir(dir, func(at string) bool {
+	return NearestDir(dir, func(at string) bool {
 		_, err := os.Lstat(filepath.Join(at, ".git"))
 		return err == nil
 	})
 }
 
-// nearestDir returns the first match among a directory and its parents, or the directory itself if there is none.
-func nearestDir(dir string, matches func(dir string) bool) string {
+// NearestDir returns the first match among a directory and its parents, or the directory itself if there is none.
+func NearestDir(dir string, matches func(dir string) bool) string {
 	for at := dir; at != filepath.Dir(at); at = filepath.Dir(at) {
 		if matches(at) {
 			return at

@@ -1,5 +1,6 @@
-"""Make this interpreter read copies in place of some files of a project, which keep their paths, and record its writes to them.
+"""Make this interpreter read copies in place of some files of a project, and record its writes to those files.
 
+The files keep their paths.
 overlay.go installs this module as sitecustomize. It imports nothing that a project's own module could shadow.
 """
 
@@ -64,7 +65,7 @@ def find_copy(file: object) -> str | None:
 
 
 def record_write(event: str, arguments: tuple[Any, ...]) -> None:
-    """Record a file that is opened for writing, or replaced. As an audit hook, this changes nothing that the script can see."""
+    """Record a file that is opened for writing, or replaced. Unlike Open, this audit hook is invisible."""
     if event == "os.rename":
         path = listed_path(arguments[1])
     elif event == "open" and arguments[2] & (os.O_WRONLY | os.O_RDWR):
@@ -80,7 +81,10 @@ class Open:
 
     def __call__(self, file: object, mode: str = "r", *args: object, **kwargs: object) -> object:
         """Open the copy if the file is only read. The result has the name of the original."""
-        copy = find_copy(file) if set(mode) <= set("rbt") else None
+        only_reads = set(mode) <= set("rbt")
+        if not only_reads:
+            record_write("open", (file, mode, os.O_WRONLY))
+        copy = find_copy(file) if only_reads else None
         if copy:
             kwargs.setdefault("opener", lambda _, flags: os.open(copy, flags))
         untyped_open: Callable[..., object] = original_open
@@ -144,10 +148,12 @@ def redirect_reads() -> None:
 
 def install() -> None:
     """Install the hooks, and then run the module sitecustomize that this one hides."""
-    if hasattr(sys, "addaudithook"):  # from Python 3.8 on, like io.open_code
+    if not hasattr(sys, "addaudithook"):
+        pass  # like io.open_code, it needs Python 3.8
+    elif any(copy for copy, _ in COPIES.values()):
+        redirect_reads()
+    else:
         sys.addaudithook(record_write)
-        if any(copy for copy, _ in COPIES.values()):
-            redirect_reads()
 
     sys.path[:] = [entry for entry in sys.path if entry != HERE]
     own = sys.modules.pop(__name__)

@@ -119,20 +119,17 @@ func (p Project) searchModels(root string, isBlind bool) (newest string) {
 }
 
 // modelsBesideWorkDir returns the newest model of each directory of the repository that lies beside the working directory, or beside one of its
-// parents. Such a directory may be another project's, so it counts only if the script has a path through it, and does not read it as an input.
+// parents. Such a directory may be another project's, so it counts only if the script seems to save below it.
 func (p Project) modelsBesideWorkDir() (models []string) {
 	isInPath := func(dir string) bool {
 		return regexp.MustCompile(`(?:/|[,/] *["'])` + regexp.QuoteMeta(strings.ToValidUTF8(filepath.Base(dir), "")) + `["'/]`).MatchString(p.allText)
 	}
-	var places []string
 	for own := p.Dir; own != p.Root && fileio.Contains(p.Root, own); own = filepath.Dir(own) {
-		places = append(places, filesIn(filepath.Dir(own), func(dir string) bool { return dir != own && fileio.IsDir(dir) && isInPath(dir) })...)
-	}
-	for _, place := range places {
-		model := p.searchModels(place, true)
-		isInput := func(input string) bool { return fileio.Contains(p.absolutePath(input), model) }
-		if model != "" && !slices.ContainsFunc(p.NamedInputs(), isInput) {
-			models = append(models, model)
+		isSavedTo := func(dir string) bool { return dir != own && fileio.IsDir(dir) && isInPath(dir) && p.savesName(dir) }
+		for _, place := range filesIn(filepath.Dir(own), isSavedTo) {
+			if model := p.searchModels(place, true); model != "" {
+				models = append(models, model)
+			}
 		}
 	}
 	return models

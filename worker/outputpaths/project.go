@@ -28,6 +28,8 @@ type Project struct {
 	Inputs  []string // the existing paths that the command or its config names, except for output options
 	// IsNewDir reports whether a trial has created a directory, so that the script does not expect it to exist. It may be nil.
 	IsNewDir func(dir string) bool
+	// HidesFromSearch reports whether a search of the script would miss files in the view that some entries need. It may be nil.
+	HidesFromSearch func(entries sweeps.Outputs) bool
 
 	task     *sweeps.Task
 	program  *command.Program

@@ -109,6 +109,8 @@ func TestPropose(t *testing.T) {
 		"a created root with a model":    {files: "exp/m.pt", source: "os.makedirs(args.root)", arguments: "--root exp", want: "exp", guess: "exp/m.pt"},
 		"a directory beside the script":  {files: "../model/mf/lr=0.1.pt", source: "path = '../model/{}/lr={}.pt'.format(a, b)\nnet.save(path)", want: "../model ../model/mf", guess: "../model/mf/lr=0.1.pt"},
 		"a path joined to its parent":    {files: "../saved/m.pt", source: "net.save(place(HERE.parent / 'saved'))", want: "../saved", guess: "../saved/m.pt"},
+		"a path for an unseen module":    {files: "../model/mf/a.pt", source: "args.model_path = '../model/{}/{}.pt'.format(a, b)\n" + savesSomewhere, want: "../model ../model/mf", guess: "../model/mf/a.pt"},
+		"base models beside it":          {files: "../models/bert/model.bin", source: "from_pretrained(f'../models/{name}')\n" + savesSomewhere},
 		"another project beside it":      {files: "../other/m.pt"},
 		"a teacher beside it":            {files: "../teacher/m.pt", source: "torch.load('../teacher/m.pt')\n" + savesSomewhere},
 		"a dataset beside it":            {files: "../data/bert/model.bin", source: "use(f'../data/{name}')\n" + savesSomewhere},
@@ -245,5 +247,16 @@ func TestAFetchedModelIsNoEvidenceUntilItIsOverwritten(t *testing.T) {
 	}
 	if got := p.Propose(nil).Guess; got != "winner/ckpt/m.pt" {
 		t.Errorf("after a run of the user, the guess is %q", got)
+	}
+}
+
+func TestNoRemedyHidesFilesFromASearch(t *testing.T) {
+	t.Parallel()
+	p := newProject(t, "out/m.pt", savesSomewhere, "")
+	for _, hides := range []bool{false, true} {
+		p.HidesFromSearch = func(sweeps.Outputs) bool { return hides }
+		if remedy := p.Remedy(filepath.Join(p.Dir, "out", "m.pt")); strings.Contains(remedy, "outputs:") == hides {
+			t.Errorf("if a view hides files is %t, the remedy is: %s", hides, remedy)
+		}
 	}
 }

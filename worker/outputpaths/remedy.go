@@ -29,7 +29,11 @@ func (p Project) Remedy(files ...string) string {
 			return checkpointDirRemedy
 		}
 	}
-	return p.describeRemedy(p.Entries(inside...), options)
+	entries := p.Entries(inside...)
+	if len(entries) > 0 && p.HidesFromSearch != nil && p.HidesFromSearch(entries) {
+		return checkpointDirRemedy
+	}
+	return p.describeRemedy(entries, options)
 }
 
 // RemedyForOptions is like [Project.Remedy] for output options, before any trial has run.

@@ -32,7 +32,7 @@ var (
 	// pythonSearch matches a search that does not follow links, with its start. That is the working directory, or a variable or an option.
 	// The third group is the extension that it looks for, if its pattern ends with one.
 	pythonSearch = lazyregexp.New(`(?:(` + workDirExpression + `)|(\w+)\)?)(?:\.resolve\(\))?\.(?:rglob\(|glob\(f?["']\*\*|walk\(\))` +
-		`(?:[^()\n]*\*(\.\w+)["']\))?|\bos\.walk\((?:(` + workDirExpression + `)|(?:\w+\.)*(\w+))\)`)
+		`(?:[^()\n]*\*(\.\w+)["']\))?|\bos\.walk\((?:(` + workDirExpression + `)|(?:\w+\.)*(\w+))(?:, *(?:topdown=\w+|onerror=\w+|followlinks=False))*\)`)
 	// findCommand matches find without -L or -H, with its start and its tests. Unlike the word in a message, it is followed by a test or a pipe.
 	findCommand = lazyregexp.New("(?m)(?:^|[;|&(`\"'])[ \t]*find[\"', ]+([\\w.$][^\\s\"'|;)]*)[\"', ]*( -\\w[^|;\n]*|[\"']-\\w.*|[|)>`])")
 )
@@ -44,6 +44,11 @@ func SearchableText(program *code.Program, task *sweeps.Task, trials ...sweeps.P
 		text += string(params.JSON())
 	}
 	return text
+}
+
+// MaySearch reports whether a program's text has any search that does not follow links.
+func MaySearch(text string) bool {
+	return recursiveSearch().MatchString(text) || findCommand().MatchString(text)
 }
 
 // Check returns an error if a program would not work in a view: the system has no links, or a search in the program's text would miss files.

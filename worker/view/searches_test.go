@@ -21,6 +21,7 @@ func TestSearchesThatMeetTheLinksOfAView(t *testing.T) {
 	for text, want := range map[string]bool{
 		`pathlib.Path('.').rglob('*.wav')`:                           true,
 		`Path.cwd().glob("**/*.wav")`:                                true,
+		`os.walk('.', topdown=True)`:                                 true,
 		`os.walk(os.getcwd())`:                                       true,
 		"root = Path()\nroot.rglob('*')":                             true,
 		"add_argument('--in-dir', default='.')\nos.walk(a.in_dir)":   true,
