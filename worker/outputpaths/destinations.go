@@ -43,25 +43,49 @@ func (p Project) Destinations(macros command.Names) (all []Destination) {
 	for _, s := range p.settings {
 		written, isKnown := expandPath(s.Path, macros)
 		mayBeOutputDir := command.NamesOutput(s.Name, written+"/") && fileio.IsDir(p.absolutePath(written))
-		if isKnown && (isUsedOutput(s) || mayBeOutputDir || p.savesTo(s)) {
-			add(written, s, isUsedOutput(s))
+		isWhole := isUsedOutput(s) || p.deletes(p.absolutePath(written))
+		if isKnown && (isWhole || mayBeOutputDir || p.savesTo(s)) {
+			add(written, s, isWhole)
 		}
 	}
-	for _, saved := range command.FixedSavedPaths(p.source) {
-		if saved.Switch == "" || p.isSet(saved.Switch) {
-			add(saved.Pattern, command.PathSetting{}, false)
+	for _, target := range slices.Concat(p.uses().targets, p.uses().deleted) {
+		isOfOption := slices.ContainsFunc(p.settings, func(s command.PathSetting) bool { return s.Path == target })
+		if isOfOption || command.IsDataName(filepath.Base(target)) {
+			continue
 		}
-	}
-	for _, m := range openForWriting().FindAllStringSubmatch(comment().ReplaceAllString(p.source, ""), -1) {
-		if mayBeModel(p.absolutePath(m[1])) {
-			add(m[1], command.PathSetting{}, false)
+		fixed := p.absolutePath(fixedPart(target))
+		places := []string{fixed}
+		if varying := strings.TrimPrefix(target, fixedPart(target)); varying != "" {
+			places, _ = fileio.Glob(fixed, wildcardPattern(varying)) // a malformed pattern has none
+		}
+		for _, place := range places {
+			if !p.savesBelow(fixed, place) {
+				continue
+			}
+			if !isAbsolute(target) {
+				place = p.name(place)
+			}
+			add(place, command.PathSetting{}, p.deletes(p.absolutePath(place)))
 		}
 	}
 	return all
 }
 
-// openForWriting matches a call that replaces a file, as for pickle.dump, with its whole path.
-var openForWriting = lazyregexp.New(`\bopen\(["']([^"'\n]+)["'],\s*["']w`)
+// deletes reports whether the script deletes a directory with all that it has.
+func (p Project) deletes(dir string) bool {
+	return slices.ContainsFunc(p.uses().deleted, func(deleted string) bool { return p.absolutePath(deleted) == dir })
+}
+
+// savesBelow reports whether the script, or a library's convention, has all the names that lead from a directory to a path in it.
+func (p Project) savesBelow(dir, path string) bool {
+	for ; path != dir && fileio.Contains(dir, path); path = filepath.Dir(path) {
+		isCheckpointDir := strings.HasPrefix(filepath.Base(path), "checkpoint") && fileio.IsDir(path)
+		if !isCheckpointDir && !p.savesName(path) {
+			return false
+		}
+	}
+	return true
+}
 
 // expandPath replaces the macros and variables of a path, and reports whether all have a value.
 func expandPath(path string, macros command.Names) (expanded string, isKnown bool) {
@@ -106,10 +130,11 @@ func (p Project) MayReplace(d Destination, model string) bool {
 	if isHidden || !mayBeModel(model) {
 		return false
 	}
-	for dir := filepath.Dir(model); model != d.Path && dir != d.Path; dir = filepath.Dir(dir) {
-		if !strings.HasPrefix(filepath.Base(dir), "checkpoint-") && !p.savesName(dir) {
-			return false
-		}
+	if p.deletes(d.Path) {
+		return true
+	}
+	if !p.savesBelow(d.Path, filepath.Dir(model)) {
+		return false
 	}
 	if d.Option == (command.PathSetting{}) {
 		return !p.mayBeCache(model)
@@ -122,20 +147,18 @@ func (p Project) MayReplace(d Destination, model string) bool {
 		return !p.mayBeCache(model)
 	}
 	// A library or a program in another language may choose any name.
-	hasUnknownNames := !slices.ContainsFunc(p.uses().saved, hasModelExtension)
 	isInput := slices.Contains(p.uses().read, filepath.Base(model)) ||
 		slices.ContainsFunc(d.inputs, func(input string) bool { return fileio.Contains(input, model) })
-	return isSure && hasUnknownNames && !isInput && (IsModel(model) || model == d.Path)
+	return isSure && !isInput && (IsModel(model) || model == d.Path)
 }
 
-// savesTo reports whether the source passes an option to a call that saves. One that may be an input needs the name of an output.
+// savesTo reports whether an option begins a path to which the source saves. Unlike IsSaved, it follows variables and functions.
 func (p Project) savesTo(s command.PathSetting) bool {
-	u, variable := p.uses(), variableOf(s.Name)
-	mayBeInput := u.loadedVariables[variable] || command.PathSetting{Name: s.Name}.IsInput()
-	return u.savedVariables[variable] && (!mayBeInput || command.NamesOutput(s.Name, s.Path+"/"))
+	return slices.Contains(p.uses().targets, s.Path)
 }
 
 // AbsoluteOutputOptions returns the absolute paths that the sweep file gives to output options, and to no other option.
+// It leaves out a directory with an input, which the script would no longer find.
 func (p Project) AbsoluteOutputOptions() (paths []string) {
 	var others []string
 	for _, s := range p.settings {
@@ -143,8 +166,10 @@ func (p Project) AbsoluteOutputOptions() (paths []string) {
 			continue
 		}
 		path := p.absolutePath(s.Path)
-		savesModel := p.savesTo(s) && (IsModel(path) || p.modelsSavedIn(path) != nil) // a script also creates the directory of a download
-		if s.IsSureOutput() || savesModel {
+		isInput := func(file string) bool {
+			return slices.Contains(p.uses().read, filepath.Base(file)) && !p.savesName(file)
+		}
+		if s.IsSureOutput() && len(filesIn(path, isInput)) == 0 {
 			paths = append(paths, path)
 		} else {
 			others = append(others, path)

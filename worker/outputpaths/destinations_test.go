@@ -35,7 +35,37 @@ func TestWhichModelsTrialsMayReplace(t *testing.T) {
 		{"out/vit/a.pt", savesByArch, "--out out --arch vit", "outputs: ["},
 		{"out/vit_3/a.pt", "torch.save(net, f'{args.output_dir}/{args.arch}_{seed}/a.pt')", "--output_dir out --arch vit", "outputs: ["},
 		{"rf.pkl", "with open('rf.pkl', 'wb') as f:\n    pickle.dump(m, f)", "", "outputs: ["},
+		{"out/checkpoints/last.ckpt", "lib.fit(args.output_dir)", "--output_dir out", "outputs: ["},
+		{"out/last.ckpt", "lib.fit(args.output_dir)\ntorch.save(net, args.output_dir + '/final.pt')", "--output_dir out", "outputs: ["},
+		{"out/a.pt", "def keep(state, to):\n    torch.save(state, to)\nlast = os.path.join(d, 'a.pt')\ntorch.load(last)\nkeep(net, last)", "--output_dir out", "outputs: ["},
+		{"out/a.pt", "last = os.path.join(d, 'a.pt')\ntorch.load(last)\nlib.keep(net, last)", "--output_dir out", "outputs: ["},
+		{"out/a.pt", "stop = EarlyStopping('out/a.pt')\ntorch.load('out/a.pt')", "", "outputs: ["},
+		{"out/a.pt", "p = d + '/a.pt'\ntorch.load(p)\nif best:\n    p = d + '/b.pt'\ntorch.save(net, p)", "--output_dir out", "outputs: ["},
+		{"out/a.pt", "def train(x, out='out'):\n    pickle.dump(x, open(os.path.join(out, 'a.pt'), 'wb'))", "", "outputs: ["},
+		{"out/a.pt", "def train(x):\n    pickle.dump(x, open(os.path.join(OUT, 'a.pt'), 'wb'))\nOUT = 'out'", "", "outputs: ["},
+		{"out/a.pt", "class Run:\n    def __init__(self, to):\n        self.to = to\ntorch.save(net, run.to)\nrun = Run('out/a.pt')", "", "outputs: ["},
+		{"out/a.pt", "torch.load(args.resume)\ntorch.save(net, os.path.join(args.out, args.name + '.pt'))", "--out out --name a --resume out/a.pt", "outputs: ["},
+		{"best.pth.tar", "if is_best: shutil.copyfile(name, 'best.pth.tar')", "", "outputs: ["},
+		{"out/a.pt", "def keep(x, path): torch.save(x, path)\nkeep(net, args.model_path); torch.load(args.model_path)", "--model_path out/a.pt", "outputs: ["},
+		{"out/a.pt", "torch.save(net, cfg['model_path'])", "--model_path out/a.pt", "outputs: ["},
+		{"out/old/a.pt", "p.add_argument('--out', default='out')\nshutil.rmtree(args.out, ignore_errors=True)", "", "outputs: ["},
+		{"../model/vit/vit_lr=0.1.pt", "args.to = '../model/{}/{}.pt'.format(args.arch, lr)\nself.to = args.to\ndef store(self, to=None):\n    if to is None:\n        to = self.to\n    torch.save(net, to)\ntorch.load(self.to)", "--arch vit", "outputs: ["},
+		{"out/seed0/a.pt", "p.add_argument('--out', default='out')\ntorch.save(net, f'{args.out}/seed{seed}/a.pt')", "", "outputs: ["},
+		{"out/vit/a.pt", "def store(m, folder): torch.save(m, folder / 'a.pt')\nstore(net, pathlib.Path(args.out) / args.arch)", "--out out --arch vit", "outputs: ["},
 
+		{"out/a.pt", "net = YOLO(args.weights)\ntorch.save(net, f'runs/{pathlib.Path(args.weights).stem}_{x}.pt')", "--weights out/a.pt", ""},
+		{"out/a.pt", "model = build(args.model)\nlib.save(model, to)", "--model out/a.pt", ""},
+		{"out/teacher.pt", "p.add_argument('--save_dir', default='out')\npath = os.path.join(args.save_dir, 'teacher.pt')\ntorch.load(path)\npath = os.path.join(args.save_dir, f'{name}.pt')\ntorch.save(net, path)", "", ""},
+		{"out/teacher.pt", "p.add_argument('--save_dir', default='out')\ntorch.load(args.teacher); torch.save(net, os.path.join(args.save_dir, args.name + '.pt'))", "--teacher out/teacher.pt", ""},
+		{"out/teacher.pt", "p.add_argument('--save_dir', default='out')\ntorch.load(os.path.join(args.save_dir, 'teacher.pt')); torch.save(net, os.path.join(args.save_dir, args.name + '.pt'))", "", ""},
+		{"out/teacher.pt", "p.add_argument('--save_dir', default='out')\nnet = YOLO(os.path.join(args.save_dir, 'teacher.pt'))\ntorch.save(net, os.path.join(args.save_dir, args.name + '.pt'))", "", ""},
+		{"out/teacher.pt", "p.add_argument('--save_dir', default='out')\nnet = YOLO(args.base)\nwith open('notes.txt', 'w') as f: f.write(args.base)\ntorch.save(net, os.path.join(args.save_dir, args.name + '.pt'))", "--base out/teacher.pt", ""},
+		{"out/teacher.pt", "def fit(base, to):\n    torch.load(base)\n    torch.save(net, to)\nfit('out/teacher.pt', f'out/{name}.pt')", "", ""},
+		{"out/a.pt", "shutil.copyfile('out/a.pt', 'b.pt')", "", ""},
+		{"out/old/a.pt", "shutil.rmtree(os.path.join(args.out, 'tmp'))", "--out out", ""},
+		{"out/old/a.pt", "if args.overwrite:\n    shutil.rmtree(args.out)", "--out out", ""},
+		{"a.pt", "p.add_argument('--keep', action='store_true')\nif args.keep:\n    torch.save(net, 'a.pt')", "", ""},
+		{"out/net_20270105.pt", "torch.save(net, f'out/net_{timestamp}.pt')", "", ""},
 		{"out/teacher.pt", "torch.load('out/teacher.pt')", "--output_dir out", ""},
 		{"out/teacher.pt", "BASE = os.path.join(d, 'teacher.pt')\ntorch.load(BASE)\ntorch.save(net, f'{d}/{name}.pt')", "--output_dir out", ""},
 		{"out/teacher.pt", "net = Student('out/teacher.pt')\ntorch.save(net, path)", "--output_dir out", ""},
@@ -43,7 +73,6 @@ func TestWhichModelsTrialsMayReplace(t *testing.T) {
 		{"out/a.pt", "json.dump(describe(args.base), f)", "--base out/a.pt", ""},
 		{"out/teacher/model.bin", "net = from_pretrained('out/teacher')\nnet.save_pretrained(args.output_dir)", "--output_dir out", ""},
 		{"out/base/a.pt", "torch.save(net, os.path.join(args.output_dir, 'a.pt'))", "--output_dir out --pretrained out/base/a.pt", ""},
-		{"out/old.pt", "torch.save(net, f'{d}/student_{x}.pt')", "--output_dir out", ""},
 		{"out/vgg/a.pt", "p.add_argument('--arch', choices=['vit', 'vgg'])\n" + savesByArch, "--out out --arch vit", ""},
 		{"out/vgg/a.pt", "p.add_argument('--arch', default='vgg')\n" + savesByArch, "--out out --arch vit", ""},
 		{"out/first-try/a.pt", "", "--output_dir out", ""},
@@ -86,15 +115,18 @@ func TestOnlyAnAbsolutePathLeadsPastOutputs(t *testing.T) {
 
 func TestAbsoluteOutputOptions(t *testing.T) {
 	t.Parallel()
+	const source = "torch.load(join(args.workdir, args.teacher))\ntorch.save(net, args.to)\ntorch.save(net, f'out/{Path(args.weights).stem}_2.pt')"
 	for arguments, want := range map[string]int{
 		"--workdir PROJECT/out":                         1,
 		"--to PROJECT/out/a.pt":                         1,
-		"--workdir PROJECT/out --init PROJECT/out/a.pt": 1,
+		"--weights PROJECT/out/a.pt":                    0,
+		"--workdir PROJECT/out --teacher a.pt":          0,
+		"--workdir PROJECT/out --init PROJECT/out/a.pt": 0,
 		"--workdir out":                                 0,
 		"--model_dir PROJECT/out":                       0,
 		"--workdir PROJECT/out --init PROJECT/out":      0,
 	} {
-		if got := newProject(t, "out/a.pt", "open(args.to, 'wb')", arguments).AbsoluteOutputOptions(); len(got) != want {
+		if got := newProject(t, "out/a.pt", source, arguments).AbsoluteOutputOptions(); len(got) != want {
 			t.Errorf("%s: got %v", arguments, got)
 		}
 	}

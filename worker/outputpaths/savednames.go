@@ -1,6 +1,7 @@
 package outputpaths
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"path/filepath"
@@ -9,20 +10,25 @@ import (
 
 	"swath/internal/fileio"
 	"swath/internal/lazyregexp"
+	"swath/sweeps/command"
 )
 
 var (
-	savingCall  = lazyregexp.New(`(?:save|(?:pickle|joblib)\.dump|write_|makedirs|mkdir|os\.replace|rename)\w*\(|,\s*(?:mode\s*=\s*)?["'][wx]b?["']`)
-	loadingCall = lazyregexp.New(`(?i)(?:load|read|open|from_)\w*\(`)
-	// notAPath matches a dictionary that a call saves, and the declaration of an option, whose default the settings have unless it is overridden.
-	notAPath = lazyregexp.New(`\{["'][^{}\n]*\}|.*\bdefault\s*=.*`)
-	// pathAssignment matches a line that builds a path, with its variable.
-	pathAssignment = lazyregexp.New(`^\s*(?:\w+\.)*(\w+)(?:: *\w+)?\s*=\s*(?:f?["']|[\w.]*(?:Path|join|str)\(|[\w.]+\s*(?:[/+]|$))`)
-	// identifier matches a variable, or a key by which a config is read.
-	identifier  = lazyregexp.New(`\w+`)
-	plainString = lazyregexp.New(`[^f\[]["'][^"'\n]*["']`)
-	// varyingPart matches a field of a format string.
+	// savingCall matches the name of a function that may save to any of its arguments, and savesToSecond one whose first is what it saves.
+	savingCall    = lazyregexp.New(`(?:save|Checkpoint|Saver|Stopping|rename)\w*$`)
+	savesToSecond = lazyregexp.New(`(?:torch\.save|joblib\.dump|save_file|os\.replace|os\.rename|shutil\.(?:copy\w*|move)|copyfile)$`)
+	writeMode     = lazyregexp.New(`^\s*["'][wx]b?["']`)
+	loadingCall   = lazyregexp.New(`(?i)(?:^|_)(?:(?:down|re)?load|read|open|from_|restore)`)
+	constructor   = lazyregexp.New(`(?:^|\.)[A-Z]\w*$`)
+	// harmlessCall matches the name of a function that only shows or records a path.
+	harmlessCall = lazyregexp.New(`(?:print|log\w*|info|debug|warn\w*|error|write|dump|append|update|exit|add_\w+)$`)
+	// modelObject matches a variable that has the model itself, although an option with its name may have a path.
+	modelObject = lazyregexp.New(`^\s*(?:self\.)?(?:model|net|weights)\s*$|^\s*(?:\{|dict\()`)
+	// notAPath matches a name that is derived from a path, and the declaration of an option, whose default the settings have unless it is overridden.
+	notAPath = lazyregexp.New(`Path\([\w.]+\)\.(?:stem|name)|basename\([\w.]+\)|.*\bdefault\s*=.*`)
+	// varyingPart matches a field of a format string, and uniqueField one that no earlier run had.
 	varyingPart = lazyregexp.New(`\$?\{[^{}]*\}|%[\d.]*[sdfg]|\$\w+`)
+	uniqueField = lazyregexp.New(`\{[^{}]*(?:time|now|uuid)[^{}]*\}`)
 	// librarySave matches a call that saves to a directory, and libraryModelName the names that the library then chooses.
 	librarySave      = lazyregexp.New(`save_pretrained|save_model|model\.save\(|Trainer|output_dir=`)
 	libraryModelName = lazyregexp.New(`^(?:pytorch_|adapter_)?model[-.]`)
@@ -30,83 +36,105 @@ var (
 
 // pathUses says what a script does with the paths in its source and settings.
 type pathUses struct {
-	savedVariables, loadedVariables map[string]bool // those that lead to such a call; options count as variables
-	saved, read                     []string        // the names of files and directories, with * for what varies
-	hasLibrarySave                  bool
+	targets, deleted []string // the paths that begin those of its save calls, and the directories that it deletes
+	saved, read      []string // the names of files and directories, with * for what varies
+	hasLibrarySave   bool
+}
+
+// pathArguments are the arguments of a source's calls, by what the calls do with them.
+type pathArguments struct{ saved, deleted, loaded, unknown []expression }
+
+func (u *pathArguments) add(f pathFlow, c call) {
+	var values []expression
+	for _, a := range c.arguments {
+		if a.keyword == "output_dir" || a.keyword == "dirpath" {
+			u.saved = append(u.saved, a.value)
+		}
+		values = append(values, a.value)
+	}
+	if values == nil {
+		return
+	}
+	line := f.lineBefore(c.at)
+	isMode := func(e expression) bool { return writeMode().MatchString(e.text) }
+	switch method := variableOf(c.name); {
+	case method == "write_bytes" || method == "write_text" || (method == "open" && isMode(values[0])):
+		u.saved = append(u.saved, expression{line.text + strings.TrimSuffix(c.name, "."+method), line.at})
+	case slices.ContainsFunc(values[1:], isMode):
+		u.saved = append(u.saved, values[0])
+	case savesToSecond().MatchString(c.name):
+		u.saved = append(u.saved, values[1:]...)
+	case method == "rmtree":
+		u.deleted = append(u.deleted, values[0])
+	case loadingCall().MatchString(method):
+		u.loaded = append(u.loaded, values...)
+	case savingCall().MatchString(method):
+		u.saved = append(u.saved, slices.DeleteFunc(values, func(e expression) bool { return modelObject().MatchString(e.text) })...)
+	case f.functions[method] != nil || method == "Path": // the flow follows the path further
+	case constructor().MatchString(method):
+		u.loaded = append(u.loaded, values[0])
+	case strings.TrimSpace(line.text) == "" && !harmlessCall().MatchString(method) && method != "join": // it is called for its effect
+		u.unknown = append(u.unknown, values...)
+	}
 }
 
 func (p Project) findPathUses() (u pathUses) {
 	const maxLineLength = 1000 // a longer line is data, which would take long to search
-	var lines []string
-	for line := range strings.SplitSeq(p.source, "\n") {
+	var b strings.Builder
+	for line := range strings.Lines(p.source) {
 		if len(line) <= maxLineLength {
-			lines = append(lines, notAPath().ReplaceAllString(comment().ReplaceAllString(line, ""), ""))
+			b.WriteString(notAPath().ReplaceAllString(comment().ReplaceAllString(strings.TrimRight(line, "\r\n"), ""), "_") + "\n")
 		}
 	}
+	settingsStart := b.Len()
 	for _, s := range p.settings {
-		lines = append(lines, fmt.Sprintf("%s = %q", variableOf(s.Name), s.Path))
+		fmt.Fprintf(&b, "args.%s = %q\n", cmp.Or(variableOf(s.Name), "_"), s.Path)
 	}
-	isLoading := func(line string) bool { return loadingCall().MatchString(line) && !savingCall().MatchString(line) }
-	u.savedVariables, u.loadedVariables = variablesLeadingTo(lines, savingCall().MatchString), variablesLeadingTo(lines, isLoading)
-	u.hasLibrarySave = slices.ContainsFunc(lines, librarySave().MatchString)
+	f := newPathFlow(b.String())
+	u.hasLibrarySave = librarySave().MatchString(f.source[:settingsStart])
 
-	for _, line := range lines {
-		variable := assignedVariable(line)
-		for _, m := range stringLiteral().FindAllStringSubmatch(line, -1) {
-			text := m[2] + m[3]
-			names := strings.Split(varyingPart().ReplaceAllString(text, "*"), "/")
-			if strings.IndexAny(text, "._-") == 0 { // the script appends it to a name
-				names[0] = "*" + names[0]
+	var all, enabled pathArguments
+	for _, calls := range f.calls {
+		for _, c := range calls {
+			all.add(f, c)
+			if option := command.SwitchAt(f.source, c.at); option == "" || p.isSet(option) || f.bindings[option] != nil {
+				enabled.add(f, c)
 			}
-			switch {
-			case u.savedVariables[variable] || savingCall().MatchString(line):
-				u.saved = append(u.saved, names...)
-			case variable == "" && !hasModelExtension(text):
-				// It is not known to be a path.
-			case u.loadedVariables[variable] || isLoading(line) || fileio.Exists(p.absolutePath(text)):
-				u.read = append(u.read, names...)
-			default: // the script may join it to its output directory, and pass that to a function that saves
-				u.saved = append(u.saved, names...)
-			}
+		}
+	}
+	u.targets, u.deleted = f.beginnings(enabled.saved, false), f.beginnings(enabled.deleted, true)
+
+	isSaved, isLoaded, isPassedOn := f.reach(all.saved), f.reach(all.loaded), f.reach(all.unknown)
+	for _, m := range stringLiteral().FindAllStringSubmatchIndex(f.source, -1) {
+		at := max(m[4], m[6])
+		text := f.source[at:max(m[5], m[7])]
+		names := strings.Split(wildcardPattern(text), "/")
+		if strings.IndexAny(text, "._-") == 0 { // the script appends it to a name
+			names[0] = "*" + names[0]
+		}
+		isSetting := at >= settingsStart
+		mayBePath := isLoaded[at] || hasModelExtension(text) || pathAssignment().MatchString(f.lineBefore(at).text)
+		switch {
+		case isSaved[at]:
+			u.saved = append(u.saved, names...)
+		case !mayBePath:
+		case (isSetting || !isPassedOn[at]) && fileio.Exists(p.absolutePath(text)), isLoaded[at] && !isPassedOn[at]:
+			u.read = append(u.read, names...)
+		default: // the script may join it to its output directory, and pass that to a function that saves
+			u.saved = append(u.saved, names...)
 		}
 	}
 	return u
 }
 
+// wildcardPattern returns a pattern for the existing paths that a format string may give.
+func wildcardPattern(text string) string {
+	return varyingPart().ReplaceAllString(uniqueField().ReplaceAllString(text, "UNIQUE"), "*")
+}
+
 // variableOf returns the name under which a script has an option, or the key of a config.
 func variableOf(option string) string {
 	return strings.ReplaceAll(strings.TrimLeft(option[strings.LastIndexByte(option, '.')+1:], "-"), "-", "_")
-}
-
-// assignedVariable returns the variable to which a line assigns a path; empty for none.
-func assignedVariable(line string) string {
-	if m := pathAssignment().FindStringSubmatch(line); m != nil {
-		return m[1]
-	}
-	return ""
-}
-
-// variablesLeadingTo returns the variables in the lines with a call, and those from which their paths are built.
-func variablesLeadingTo(lines []string, hasCall func(line string) bool) map[string]bool {
-	var pending []string
-	assignments := map[string][]string{}
-	for _, line := range lines {
-		if hasCall(line) {
-			pending = append(pending, line)
-		} else if variable := assignedVariable(line); variable != "" {
-			assignments[variable] = append(assignments[variable], line)
-		}
-	}
-	variables := map[string]bool{}
-	for i := 0; i < len(pending); i++ {
-		for _, name := range identifier().FindAllString(plainString().ReplaceAllString(pending[i], " "), -1) {
-			if !variables[name] {
-				variables[name] = true
-				pending = append(pending, assignments[name]...)
-			}
-		}
-	}
-	return variables
 }
 
 func hasModelExtension(name string) bool {
@@ -124,5 +152,6 @@ func (p Project) savesName(file string) bool {
 		return isMatch && pattern != "*"
 	}
 	isTime := !nameWord().MatchString(strings.ToLower(name))
-	return !isTime && !slices.Contains(u.read, name) && slices.ContainsFunc(u.saved, matches) && p.hasWordsOf(file)
+	isOnlyRead := slices.Contains(u.read, name) && !slices.Contains(u.saved, strings.TrimSuffix(name, filepath.Ext(name)))
+	return !isTime && !isOnlyRead && slices.ContainsFunc(u.saved, matches) && p.hasWordsOf(file)
 }
