@@ -28,7 +28,7 @@ var (
 	// literalPath matches a variable that begins with a literal.
 	literalPath = lazyregexp.New(`(?m)^\s*(\w+)\s*=\s*(?:os\.path\.join\(|(?:pathlib\.)?Path\()?f?["']([^"'\n]+)["']`)
 	formatField = lazyregexp.New(`\{[^{}]*\}|%[\d.]*[sdfg]`)
-	onRequest   = lazyregexp.New(`\b(?:if|and) (?:args|opt|cfg)\.(\w+)(?: and .*)?:\s*.*$`)
+	onRequest   = lazyregexp.New(`\bif (?:args|opt|cfg)\.(\w+):\s*$`)
 	// optionField matches a format string that begins with an option.
 	optionField = lazyregexp.New(`^\{(?:\w+\.)+(\w+)\}`)
 	dataName    = lazyregexp.New(`(?i)cache|data|preprocess|vocab|token|corpus|download`)
@@ -83,18 +83,14 @@ func savedLiterals(source string) (paths []SavedPath) {
 	for _, at := range saveCall().FindAllStringIndex(source, -1) {
 		m := saveCall().FindStringSubmatch(source[at[0]:at[1]])
 		literal, variable := m[1], m[2] // at most one of them is set
-		pattern := path.Clean(formatField().ReplaceAllString(literal+variables[variable], "*"))
-		paths = append(paths, SavedPath{Pattern: pattern, Switch: SwitchAt(source, at[0]), IsOnlyCreated: onlyCreates(m[0])})
+		saved := SavedPath{Pattern: path.Clean(formatField().ReplaceAllString(literal+variables[variable], "*")), IsOnlyCreated: onlyCreates(m[0])}
+		line := strings.LastIndexByte(source[:at[0]], '\n') + 1
+		if condition := onRequest().FindStringSubmatch(source[max(line-200, 0):line]); condition != nil {
+			saved.Switch = condition[1]
+		}
+		paths = append(paths, saved)
 	}
 	return paths
-}
-
-// SwitchAt returns the option that the condition just before an offset of a source needs; empty for none.
-func SwitchAt(source string, at int) string {
-	if condition := onRequest().FindStringSubmatch(source[max(at-200, 0):at]); condition != nil {
-		return condition[1]
-	}
-	return ""
 }
 
 // SavedPaths returns the top-level paths to which a program's source saves by a fixed name.

@@ -1,6 +1,7 @@
 package outputpaths
 
 import (
+	"math"
 	"slices"
 	"strings"
 
@@ -13,6 +14,8 @@ var (
 	// callStart matches a call up to its parenthesis, with the keyword that makes it a definition.
 	callStart       = lazyregexp.New(`(def |class |)([\w.]+)(?:\(|:\n)`)
 	keywordArgument = lazyregexp.New(`^\s*(\w+)\s*(?::[^=]*)?=\s*`)
+	// switchTest matches a condition that needs an option.
+	switchTest = lazyregexp.New(`^\s*if (?:.* and )?\w+\.(\w+)(?: and .*)?:`)
 	// identifier matches a variable, or a key by which a config is read.
 	identifier = lazyregexp.New(`\w+`)
 	noVariable = lazyregexp.New(`(?:^|[^f\[])["'][^"'\n]*["']|\bos\.path\b`)
@@ -20,6 +23,9 @@ var (
 	pathStart = lazyregexp.New(`^(?:\s|\(|[\w.]*(?:Path|join|str|expanduser|abspath)\(|f["']\{|["'](?:\{\}|%s)[^"']*["'](?:\.format| *%))*` +
 		`(?:f?["']([^"'\n]+)["']|(?:\w+\.)*(\w+)(?:\[["'](\w+)["']\])*)(.*)`)
 )
+
+// maxBindings bounds the values of the parameters with one name. Each definition of a method such as forward gets the arguments of each call.
+const maxBindings = 1000
 
 // expression is a part of a source, with its offset.
 type expression struct {
@@ -70,8 +76,13 @@ func newPathFlow(source string) pathFlow {
 		variable, b := source[m[6]:m[7]], binding{expression{source[m[8]:m[9]], m[8]}, 0, len(source)}
 		isLocal, earlier := m[4] == m[5], f.bindings[variable]
 		if isLocal && earlier != nil {
-			b.from = m[9]
-			if last := &earlier[len(earlier)-1]; f.indentAt(m[6]) <= f.indentAt(last.value.at) { // a deeper one may not run
+			last := &earlier[len(earlier)-1]
+			indent, lastIndent := f.indentAt(m[6]), f.indentAt(last.value.at)
+			if indent > 0 || lastIndent == 0 { // a function above it may use a global variable
+				b.from = m[9]
+			}
+			isOtherBranch := strings.Contains(source[last.value.at:m[6]], "else:") || strings.Contains(source[last.value.at:m[6]], "elif ")
+			if indent <= lastIndent && !isOtherBranch { // a deeper one may not run
 				last.to = m[9]
 			}
 		}
@@ -95,7 +106,9 @@ func (f pathFlow) bindParameters(definition call) {
 	for i, parameter := range parameters {
 		name := parameter.keyword
 		bind := func(value expression) {
-			f.bindings[name] = append(f.bindings[name], binding{value, definition.at, end})
+			if len(f.bindings[name]) < maxBindings {
+				f.bindings[name] = append(f.bindings[name], binding{value, definition.at, end})
+			}
 		}
 		if name == "" {
 			name = identifier().FindString(parameter.value.text)
@@ -114,7 +127,7 @@ func (f pathFlow) bindParameters(definition call) {
 
 // argumentsAt returns the arguments that follow an opening parenthesis; none if something else is at that offset.
 func argumentsAt(source string, parenthesis int) (arguments []argument) {
-	const maxCallLength = 10_000 // a parenthesis in a text may stay open
+	const maxCallLength = 2000 // a parenthesis in a text may stay open
 	if source[parenthesis] != '(' {
 		return nil
 	}
@@ -151,14 +164,32 @@ func (f pathFlow) indentAt(at int) int {
 	return len(line) - len(strings.TrimLeft(line, " \t"))
 }
 
+// switchesAt returns the options that the conditions around an offset need.
+func (f pathFlow) switchesAt(at int) (options []string) {
+	const maxDistance = 2000
+	lines := strings.Split(f.source[max(at-maxDistance, 0):at], "\n")
+	limit := math.MaxInt
+	for _, line := range slices.Backward(lines) {
+		indent := len(line) - len(strings.TrimLeft(line, " \t"))
+		if indent >= limit || (line == "" && limit != math.MaxInt) {
+			continue
+		}
+		limit = indent
+		if m := switchTest().FindStringSubmatch(line); m != nil {
+			options = append(options, m[1])
+		}
+	}
+	return options
+}
+
 // trace returns some expressions, and the values of the variables that variablesIn finds in them, recursively.
 func (f pathFlow) trace(found []expression, variablesIn func(text string) []string) []expression {
-	isFound := map[binding]bool{}
+	isFound := map[int]bool{} // by offset
 	for i := 0; i < len(found); i++ {
-		for _, variable := range variablesIn(found[i].text) {
+		for _, variable := range slices.Compact(slices.Sorted(slices.Values(variablesIn(found[i].text)))) {
 			for _, b := range f.bindings[variable] {
-				if !isFound[b] && b.from <= found[i].at && found[i].at < b.to {
-					isFound[b], found = true, append(found, b.value)
+				if !isFound[b.value.at] && b.from <= found[i].at && found[i].at < b.to {
+					isFound[b.value.at], found = true, append(found, b.value)
 				}
 			}
 		}

@@ -6,11 +6,12 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"swath/internal/fileio"
 	"swath/internal/lazyregexp"
-	"swath/sweeps/command"
+	"swath/worker/code"
 )
 
 var (
@@ -24,11 +25,13 @@ var (
 	harmlessCall = lazyregexp.New(`(?:print|log\w*|info|debug|warn\w*|error|write|dump|append|update|exit|add_\w+)$`)
 	// modelObject matches a variable that has the model itself, although an option with its name may have a path.
 	modelObject = lazyregexp.New(`^\s*(?:self\.)?(?:model|net|weights)\s*$|^\s*(?:\{|dict\()`)
-	// notAPath matches a name that is derived from a path, and the declaration of an option, whose default the settings have unless it is overridden.
-	notAPath = lazyregexp.New(`Path\([\w.]+\)\.(?:stem|name)|basename\([\w.]+\)|.*\bdefault\s*=.*`)
+	// notAPath matches a name that is derived from a path, and an option's default, which the settings have unless it is overridden.
+	notAPath = lazyregexp.New(`Path\([\w.]+\)\.(?:stem|name)|basename\([\w.]+\)|\bdefault\s*=\s*(?:[\w.]*\([^()]*\)|"[^"]*"|'[^']*')`)
+	// scriptDirectory matches the ways in which Python names the directory of its file.
+	scriptDirectory = lazyregexp.New(`[\w.]*Path\(__file__\)(?:\.\w+\(\))?\.parent\b|os\.path\.dirname\((?:__file__|os\.path\.\w+\(__file__\))\)`)
 	// varyingPart matches a field of a format string, and uniqueField one that no earlier run had.
 	varyingPart = lazyregexp.New(`\$?\{[^{}]*\}|%[\d.]*[sdfg]|\$\w+`)
-	uniqueField = lazyregexp.New(`\{[^{}]*(?:time|now|uuid)[^{}]*\}`)
+	uniqueField = lazyregexp.New(`\{[^{}]*(?:time\b|time_?st(?:amp|r)|now|uuid)[^{}]*\}`)
 	// librarySave matches a call that saves to a directory, and libraryModelName the names that the library then chooses.
 	librarySave      = lazyregexp.New(`save_pretrained|save_model|model\.save\(|Trainer|output_dir=`)
 	libraryModelName = lazyregexp.New(`^(?:pytorch_|adapter_)?model[-.]`)
@@ -66,6 +69,7 @@ func (u *pathArguments) add(f pathFlow, c call) {
 		u.saved = append(u.saved, values[1:]...)
 	case method == "rmtree":
 		u.deleted = append(u.deleted, values[0])
+	case f.functions[c.name] != nil: // the flow follows the path further, whatever the function's name suggests
 	case loadingCall().MatchString(method):
 		u.loaded = append(u.loaded, values...)
 	case savingCall().MatchString(method):
@@ -81,9 +85,11 @@ func (u *pathArguments) add(f pathFlow, c call) {
 func (p Project) findPathUses() (u pathUses) {
 	const maxLineLength = 1000 // a longer line is data, which would take long to search
 	var b strings.Builder
+	scriptDir := strconv.Quote(filepath.ToSlash(filepath.Dir(code.ScriptPath(p.task))))
 	for line := range strings.Lines(p.source) {
 		if len(line) <= maxLineLength {
-			b.WriteString(notAPath().ReplaceAllString(comment().ReplaceAllString(strings.TrimRight(line, "\r\n"), ""), "_") + "\n")
+			line = notAPath().ReplaceAllString(comment().ReplaceAllString(strings.TrimRight(line, "\r\n"), ""), "_")
+			b.WriteString(scriptDirectory().ReplaceAllLiteralString(line, scriptDir) + "\n")
 		}
 	}
 	settingsStart := b.Len()
@@ -93,11 +99,16 @@ func (p Project) findPathUses() (u pathUses) {
 	f := newPathFlow(b.String())
 	u.hasLibrarySave = librarySave().MatchString(f.source[:settingsStart])
 
+	offSwitches := map[string]bool{}
+	for _, d := range p.program.Declarations() {
+		offSwitches[d.Parameter] = slices.Contains([]string{"", "False", "None", "0"}, d.Default)
+	}
+	isOff := func(option string) bool { return offSwitches[option] && f.bindings[option] == nil && !p.isSet(option) }
 	var all, enabled pathArguments
 	for _, calls := range f.calls {
 		for _, c := range calls {
 			all.add(f, c)
-			if option := command.SwitchAt(f.source, c.at); option == "" || p.isSet(option) || f.bindings[option] != nil {
+			if !slices.ContainsFunc(f.switchesAt(c.at), isOff) {
 				enabled.add(f, c)
 			}
 		}
