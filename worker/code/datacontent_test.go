@@ -76,3 +76,20 @@ func TestOnlyContentThatTrialsMayReadCounts(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEditOfDataThatIsOneFileCounts(t *testing.T) {
+	p := dataProject{T: t, dir: t.TempDir()}
+	p.write("data", 1)
+	p.task = &sweeps.Task{Data: []sweeps.Data{{Path: "data"}}, Sources: &sweeps.SourceText{Files: p.record(nil)}}
+	checkout := NewCheckout(p.dir, p.task, nil, nil)
+	var states []sweeps.CodeState
+	for trial := range 2 {
+		p.write("data", 1+trial)
+		checkout.dataScans = throttle{}
+		files := &sweeps.RunFiles{Changes: checkout.Begin().End(true)}
+		states = slices.Insert(states, 0, sweeps.CodeState{Use: sweeps.StateResult, Trial: int64(trial), Files: files, Sources: p.task.Sources, Completed: true})
+	}
+	if found := sweeps.CompareCode(states); !found.HasOtherContent {
+		t.Errorf("got %+v, want other content", found)
+	}
+}
