@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"math"
 	"net"
 	"slices"
 	"time"
@@ -13,12 +14,16 @@ import (
 
 	"swath/coordinator"
 	"swath/coordinator/api"
+	"swath/coordinator/files"
 	"swath/proto/wire"
 	"swath/sweeps"
 )
 
 // OpenReadOnly returns a client that reads the home's files. The error is sweeps.ErrConflict if another process works on them.
 func OpenReadOnly(dir string) (*Client, error) { return openEmbedded(dir, false, nil) }
+
+// embeddedQuota is that of a coordinator which runs no trials. It adds no models, so it need not make room for any.
+var embeddedQuota = files.Quota{Allowance: math.MaxInt64}
 
 // openEmbedded serves the home's files to this process alone, over the usual protocol in memory. Without write the files are
 // only read. With write a coordinator runs in this process, which leaves all sweeps alone except those in sweepsToEnd. The
@@ -35,7 +40,7 @@ func openEmbedded(dir string, write bool, sweepsToEnd []string) (*Client, error)
 		cfg.Lease = time.Millisecond
 	}
 	c := newCoordinator(stores, dir, "", coordinator.Config{
-		Dispatch: cfg, Log: log, Home: stores.Identity, SharedMount: readLine(sharedCheckpointsFile(dir)),
+		Dispatch: cfg, Log: log, Home: stores.Identity, SharedMount: readLine(sharedCheckpointsFile(dir)), Quota: embeddedQuota,
 		IsDormant: func(sw *sweeps.Sweep) bool {
 			return !slices.Contains(sweepsToEnd, sw.Name) && !slices.Contains(sweepsToEnd, string(sw.ID))
 		},

@@ -65,7 +65,7 @@ func (r *Records) OpenToChange(context.Context) (c *coordinator.Coordinator, rel
 	}
 	c = newCoordinator(stores, r.dir, "", coordinator.Config{
 		Dispatch: coordinator.DefaultDispatch(), Log: slog.New(slog.DiscardHandler), Home: stores.Identity, SharedMount: readLine(sharedCheckpointsFile(r.dir)),
-		IsDormant: func(*sweeps.Sweep) bool { return true },
+		IsDormant: func(*sweeps.Sweep) bool { return true }, Quota: embeddedQuota,
 	})
 	stop, err := runEmbedded(c)
 	if err != nil {
