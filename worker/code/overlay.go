@@ -54,7 +54,11 @@ func (o Overlay) WasBypassed(path string) bool { return o.hasRecord("bypassed", 
 func (o Overlay) WrittenFiles() []string { return o.records("written") }
 
 func (o Overlay) hasRecord(list, path string) bool {
-	return slices.ContainsFunc(o.records(list), func(file string) bool { return path == "" || file == fileio.ResolveLinks(path) })
+	files := o.records(list)
+	if path == "" {
+		return len(files) > 0
+	}
+	return slices.Contains(files, fileio.ResolveLinks(path))
 }
 
 func (o Overlay) records(list string) []string {
