@@ -135,7 +135,6 @@ type importances struct {
 	Trials            int          `json:"trials"` // how many trials or settings were compared
 	Unit              string       `json:"unit"`   // "trial" or "setting"
 	TotalTrials       int          `json:"of"`     // how many trials there are
-	Best              int          `json:"best"`   // the schema requires it, but the estimate does not depend on it
 	PenalizedTrials   int          `json:"penalized"`
 	ExplainedVariance float64      `json:"explained"`
 	Note              string       `json:"note"`
@@ -170,7 +169,7 @@ func (s *Server) serveImportance(w http.ResponseWriter, r *http.Request, c *coor
 	out, err := memoize(d, "importance "+where, func() (importances, error) {
 		found, total, err := analysis.SampledImportances(d.Dataset, d.file, where, maxImportanceTrials)
 		return importances{
-			Trials: found.Trials, Unit: found.Unit, TotalTrials: total, Best: max(found.Trials/10, min(found.Trials/3, 10)),
+			Trials: found.Trials, Unit: found.Unit, TotalTrials: total,
 			PenalizedTrials: found.DivergedCount, ExplainedVariance: found.ExplainedShare, Note: found.Describe(d.file.Objective.Name),
 			Parameters: importancesOf(found.Parameters), Parts: importancesOf(found.Parts),
 		}, err

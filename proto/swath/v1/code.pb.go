@@ -310,11 +310,9 @@ func (*UploadCodeRequest_Data) isUploadCodeRequest_Message() {}
 
 // BeginCode describes the copy that follows.
 type BeginCode struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	SweepId string                 `protobuf:"bytes,1,opt,name=sweep_id,json=sweepId,proto3" json:"sweep_id,omitempty"` // as it will be submitted
-	Code    *Code                  `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`                      // of data only digest and size
-	// Deprecated: Marked as deprecated in swath/v1/code.proto.
-	Data          bool `protobuf:"varint,3,opt,name=data,proto3" json:"data,omitempty"` // ignored
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	SweepId       string                 `protobuf:"bytes,1,opt,name=sweep_id,json=sweepId,proto3" json:"sweep_id,omitempty"` // as it will be submitted
+	Code          *Code                  `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`                      // of data only digest and size
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -361,14 +359,6 @@ func (x *BeginCode) GetCode() *Code {
 		return x.Code
 	}
 	return nil
-}
-
-// Deprecated: Marked as deprecated in swath/v1/code.proto.
-func (x *BeginCode) GetData() bool {
-	if x != nil {
-		return x.Data
-	}
-	return false
 }
 
 // FindDataRequest names a directory of data by the digest of its manifest.
@@ -743,11 +733,10 @@ const file_swath_v1_code_proto_rawDesc = "" +
 	"\x11UploadCodeRequest\x12+\n" +
 	"\x05begin\x18\x01 \x01(\v2\x13.swath.v1.BeginCodeH\x00R\x05begin\x12\x14\n" +
 	"\x04data\x18\x02 \x01(\fH\x00R\x04dataB\t\n" +
-	"\amessage\"b\n" +
+	"\amessage\"V\n" +
 	"\tBeginCode\x12\x19\n" +
 	"\bsweep_id\x18\x01 \x01(\tR\asweepId\x12\"\n" +
-	"\x04code\x18\x02 \x01(\v2\x0e.swath.v1.CodeR\x04code\x12\x16\n" +
-	"\x04data\x18\x03 \x01(\bB\x02\x18\x01R\x04data\"r\n" +
+	"\x04code\x18\x02 \x01(\v2\x0e.swath.v1.CodeR\x04codeJ\x04\b\x03\x10\x04R\x04data\"r\n" +
 	"\x0fFindDataRequest\x12\x19\n" +
 	"\bsweep_id\x18\x01 \x01(\tR\asweepId\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x16\n" +

@@ -1830,11 +1830,11 @@ type Stop struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Ref   *AttemptRef            `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
 	// class and message are the outcome that the worker reports. Without a class the outcome is
-	// cancelled. Older workers ignore both fields and report cancelled, too.
+	// cancelled.
 	Class   string `protobuf:"bytes,2,opt,name=class,proto3" json:"class,omitempty"`
 	Message string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
 	// wait is how long the attempt may still end without a signal. It is set if the attempt has ended on another of its machines:
-	// how it fails here may then show the cause. Older workers ignore it.
+	// how it fails here may then show the cause.
 	Wait          *durationpb.Duration `protobuf:"bytes,4,opt,name=wait,proto3" json:"wait,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2442,17 +2442,15 @@ func (x *FileChange) GetGrown() string {
 // from 0 over the attempt. Points that the coordinator already has are skipped. If the batch
 // begins beyond them, it is refused: the answer is a PointsAck of the recorded points.
 type Points struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Ref    *AttemptRef            `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
-	First  int64                  `protobuf:"varint,2,opt,name=first,proto3" json:"first,omitempty"`
-	Points []*Point               `protobuf:"bytes,3,rep,name=points,proto3" json:"points,omitempty"`
-	Source *MetricSource          `protobuf:"bytes,4,opt,name=source,proto3" json:"source,omitempty"` // of the objective; set once, with its first value, by the first trials of a sweep
-	Kind   *LineKind              `protobuf:"bytes,5,opt,name=kind,proto3" json:"kind,omitempty"`     // of the objective, after these points
-	// Deprecated: Marked as deprecated in swath/v1/worker.proto.
-	SavedModel    string `protobuf:"bytes,6,opt,name=saved_model,json=savedModel,proto3" json:"saved_model,omitempty"`     // ignored
-	EditNote      string `protobuf:"bytes,20,opt,name=edit_note,json=editNote,proto3" json:"edit_note,omitempty"`          // says that the attempt keeps the submitted code despite an edit; comes once, without points
-	GpuUnused     *bool  `protobuf:"varint,7,opt,name=gpu_unused,json=gpuUnused,proto3,oneof" json:"gpu_unused,omitempty"` // whether the running trial has left its GPUs unused for minutes; comes when that changes, without points
-	GpuFallback   string `protobuf:"bytes,8,opt,name=gpu_fallback,json=gpuFallback,proto3" json:"gpu_fallback,omitempty"`  // why a built-in trainer trains on the CPU instead of its optional GPU; comes without points
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ref           *AttemptRef            `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
+	First         int64                  `protobuf:"varint,2,opt,name=first,proto3" json:"first,omitempty"`
+	Points        []*Point               `protobuf:"bytes,3,rep,name=points,proto3" json:"points,omitempty"`
+	Source        *MetricSource          `protobuf:"bytes,4,opt,name=source,proto3" json:"source,omitempty"`                               // of the objective; set once, with its first value, by the first trials of a sweep
+	Kind          *LineKind              `protobuf:"bytes,5,opt,name=kind,proto3" json:"kind,omitempty"`                                   // of the objective, after these points
+	EditNote      string                 `protobuf:"bytes,20,opt,name=edit_note,json=editNote,proto3" json:"edit_note,omitempty"`          // says that the attempt keeps the submitted code despite an edit; comes once, without points
+	GpuUnused     *bool                  `protobuf:"varint,7,opt,name=gpu_unused,json=gpuUnused,proto3,oneof" json:"gpu_unused,omitempty"` // whether the running trial has left its GPUs unused for minutes; comes when that changes, without points
+	GpuFallback   string                 `protobuf:"bytes,8,opt,name=gpu_fallback,json=gpuFallback,proto3" json:"gpu_fallback,omitempty"`  // why a built-in trainer trains on the CPU instead of its optional GPU; comes without points
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2520,14 +2518,6 @@ func (x *Points) GetKind() *LineKind {
 		return x.Kind
 	}
 	return nil
-}
-
-// Deprecated: Marked as deprecated in swath/v1/worker.proto.
-func (x *Points) GetSavedModel() string {
-	if x != nil {
-		return x.SavedModel
-	}
-	return ""
 }
 
 func (x *Points) GetEditNote() string {
@@ -3163,20 +3153,18 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x14\n" +
 	"\x05after\x18\x03 \x01(\tR\x05after\x12\x14\n" +
-	"\x05grown\x18\x04 \x01(\tR\x05grown\"\xdf\x02\n" +
+	"\x05grown\x18\x04 \x01(\tR\x05grown\"\xcd\x02\n" +
 	"\x06Points\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12\x14\n" +
 	"\x05first\x18\x02 \x01(\x03R\x05first\x12'\n" +
 	"\x06points\x18\x03 \x03(\v2\x0f.swath.v1.PointR\x06points\x12.\n" +
 	"\x06source\x18\x04 \x01(\v2\x16.swath.v1.MetricSourceR\x06source\x12&\n" +
-	"\x04kind\x18\x05 \x01(\v2\x12.swath.v1.LineKindR\x04kind\x12#\n" +
-	"\vsaved_model\x18\x06 \x01(\tB\x02\x18\x01R\n" +
-	"savedModel\x12\x1b\n" +
+	"\x04kind\x18\x05 \x01(\v2\x12.swath.v1.LineKindR\x04kind\x12\x1b\n" +
 	"\tedit_note\x18\x14 \x01(\tR\beditNote\x12\"\n" +
 	"\n" +
 	"gpu_unused\x18\a \x01(\bH\x00R\tgpuUnused\x88\x01\x01\x12!\n" +
 	"\fgpu_fallback\x18\b \x01(\tR\vgpuFallbackB\r\n" +
-	"\v_gpu_unused\"G\n" +
+	"\v_gpu_unusedJ\x04\b\x06\x10\aR\vsaved_model\"G\n" +
 	"\tPointsAck\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\x03R\x04next\"\x8b\x01\n" +
