@@ -41,7 +41,7 @@ func (w *world) wantLosses(id sweeps.SweepID, want string) {
 func lossIs(expr string) string { return "metrics: [{name: loss, expr: " + expr + "}]\n" }
 
 func TestDerivedMetricsFollowTheSweepFile(t *testing.T) {
-	withOutputReader(t, func(w *world, m *machine) {
+	withOneSlot(t, func(w *world, m *machine) {
 		w.submit("s", 2, lossIs("a + x"))
 		for i := range int64(2) {
 			ref := at("s", i, 1)
@@ -117,7 +117,7 @@ func TestCheckpointsAreRankedByADerivedObjective(t *testing.T) {
 }
 
 func TestAnAmbiguousInputOfTheObjectiveIsReported(t *testing.T) {
-	withOutputReader(t, func(w *world, m *machine) {
+	withOneSlot(t, func(w *world, m *machine) {
 		w.submit("s", 3, lossIs("0 - Triad"))
 		for i, rate := range []float64{40000, 48000, 44000} {
 			ref := at("s", int64(i), 1)

@@ -12,7 +12,6 @@ import (
 	"swath/coordinator/dispatch"
 	"swath/coordinator/storetest"
 	"swath/sweeps"
-	"swath/worker/exec"
 )
 
 // sameLogs gives every attempt the same text on both streams, and counts the bytes that are read.
@@ -84,7 +83,6 @@ func TestAQueryReadsAtMost5MBOfLogs(t *testing.T) {
 
 			query := coordinator.New(store, metrics, logs, coordinator.Config{
 				Dispatch: dispatch.DefaultConfig(), Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
-				ReadOutput: exec.ParsePrintedMetrics, SurveyOutput: exec.SurveyOutput, QuoteOutput: exec.QuoteOutput, RecordedUnits: exec.RecordedUnits,
 			})
 			must(query.Sweep("s"))
 			must(query.MetricCatalog(sw))

@@ -1,14 +1,9 @@
 package coordinator_test
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"io"
 	"log/slog"
-	"regexp"
-	"strconv"
-	"strings"
 	"testing"
 	"testing/synctest"
 
@@ -36,40 +31,10 @@ func (w *world) restartWith(change func(*coordinator.Config)) {
 	synctest.Wait()
 }
 
-// readLines is a small [curves.ReadOutput]. The step is the line's number, and a rule without a pattern matches NAME=VALUE.
-// A value in seconds is converted if the rule asks for milliseconds. A name on a line with task= is ambiguous.
-func readLines(rules []sweeps.MetricRule, stdout, _ io.Reader) (points []sweeps.Point, forms map[string]sweeps.PrintedForm, doubts map[string]sweeps.Hint, err error) {
-	text, err := io.ReadAll(stdout)
-	forms, doubts = map[string]sweeps.PrintedForm{}, map[string]sweeps.Hint{}
-	for _, r := range rules {
-		pattern, err := regexp.Compile(cmp.Or(r.Pattern, r.Name+`=([\d.]+)`))
-		if err != nil {
-			return nil, nil, nil, err
-		}
-		for step, line := range strings.Split(string(text), "\n") {
-			if match := pattern.FindStringSubmatch(line); match != nil {
-				value, _ := strconv.ParseFloat(match[1], 64)
-				if r.Unit == "ms" && strings.HasSuffix(line, " s") {
-					value *= 1000
-				}
-				points = append(points, sweeps.Point{Metric: r.Name, Step: int64(step), Value: value})
-				forms[r.Name] = sweeps.PrintedForm{Line: cmp.Or(forms[r.Name].Line, line), Stepped: true}
-				if r.Pattern == "" && strings.Contains(line, "task=") {
-					doubts[r.Name] = sweeps.Hintf(sweeps.WarnDoubt, "%s matches several values", r.Name)
-				}
-			}
-		}
-	}
-	return points, forms, doubts, err
-}
-
-// withOutputReader is bubble for a coordinator that can read output, and has a worker with one slot.
-func withOutputReader(t *testing.T, test func(*world, *machine)) {
+// withOneSlot is bubble for a coordinator that has a worker with one slot.
+func withOneSlot(t *testing.T, test func(*world, *machine)) {
 	t.Helper()
-	bubble(t, func(w *world) {
-		w.restartWith(func(cfg *coordinator.Config) { cfg.ReadOutput = readLines })
-		test(w, w.connect("a", 1))
-	})
+	bubble(t, func(w *world) { test(w, w.connect("a", 1)) })
 }
 
 // runPrinting is run for an attempt that prints text.
@@ -100,14 +65,14 @@ func TestRereadReplacesOnlyWhatItsRulesIdentify(t *testing.T) {
 		{"a name keeps reported values", "loss=2", []float64{5}, byName, false, " loss 5", 0, 0},
 		{"a name replaces them on request", "loss=2", []float64{5}, byName, true, " loss 2", 1, 0},
 		{"a pattern replaces the whole series", "final 2", []float64{1, 5}, finalRule, false, " loss 2", 1, 0},
-		{"equal values are no change", "final 5", []float64{5}, finalRule, false, " loss 5", 0, 0},
+		{"equal values are no change", "step=0 final 5", []float64{5}, finalRule, false, " loss 5", 0, 0},
 		{"a pattern without a match voids the values", "other", []float64{5}, finalRule, false, " loss NaN", 1, 1},
 		{"a name without a match keeps the values", "other", []float64{5}, byName, true, " loss 5", 0, 0},
 		{"a trial without output keeps its values", "", []float64{5}, finalRule, false, " loss 5", 0, 0},
 		{"a metric that never existed does not become NaN", "other", nil, finalRule, false, "", 0, 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			withOutputReader(t, func(w *world, m *machine) {
+			withOneSlot(t, func(w *world, m *machine) {
 				w.submit("s", 1, "")
 				m.runPrinting(at("s", 0, 1), sweeps.ClassOK, c.output, c.recorded...)
 				for _, changed := range []int64{c.changed, 0} { // the second time changes nothing
@@ -124,7 +89,7 @@ func TestRereadReplacesOnlyWhatItsRulesIdentify(t *testing.T) {
 }
 
 func TestRereadWarnsOfAnAmbiguousName(t *testing.T) {
-	withOutputReader(t, func(w *world, m *machine) {
+	withOneSlot(t, func(w *world, m *machine) {
 		reread := func(rules []sweeps.MetricRule) {
 			_, err := w.Reread(w.Context(), "s", rules, false)
 			must(w.T, err)
@@ -146,21 +111,21 @@ func TestRereadWarnsOfAnAmbiguousName(t *testing.T) {
 			}
 		}
 		w.submit("s", 3, "")
-		m.runPrinting(at("s", 0, 1), sweeps.ClassOK, "task=a loss=2")
-		m.runPrinting(at("s", 1, 1), sweeps.ClassOK, "task=a loss=2", 5) // the reported value counts
+		m.runPrinting(at("s", 0, 1), sweeps.ClassOK, `{"a": {"loss": 2}, "b": {"loss": 9}}`)
+		m.runPrinting(at("s", 1, 1), sweeps.ClassOK, `{"a": {"loss": 2}, "b": {"loss": 9}}`, 5) // the reported value counts
 		reread(nil)
 		want("after a reread", 1)
-		m.runPrinting(at("s", 2, 1), sweeps.ClassOK, "task=a loss=3")
+		m.runPrinting(at("s", 2, 1), sweeps.ClassOK, `{"a": {"loss": 3}, "b": {"loss": 9}}`)
 		want("after a later trial", 2)
 		reread(nil)
 		want("after a reread that changes nothing", 2)
-		reread([]sweeps.MetricRule{{Pattern: `task=a loss=(\S+)`}})
+		reread([]sweeps.MetricRule{{Pattern: `"a": \{"loss": (\d+)`}})
 		want("with a pattern", 0)
 	})
 }
 
 func TestRereadAppliesToTrialsThatEndLater(t *testing.T) {
-	withOutputReader(t, func(w *world, m *machine) {
+	withOneSlot(t, func(w *world, m *machine) {
 		w.submit("s", 2, "")
 		m.runPrinting(at("s", 0, 1), sweeps.ClassOK, "final 1", 7)
 		done, err := w.Reread(w.Context(), "s", finalRule, false)
@@ -179,11 +144,11 @@ func TestRereadAppliesToTrialsThatEndLater(t *testing.T) {
 }
 
 func TestRereadJoinsTheOutputOfResumedAttempts(t *testing.T) {
-	withOutputReader(t, func(w *world, m *machine) {
+	withOneSlot(t, func(w *world, m *machine) {
 		w.submit("s", 1, "retries: 1")
-		m.runPrinting(at("s", 0, 1), sweeps.ClassExit, "final 1\nfinal 9")
+		m.runPrinting(at("s", 0, 1), sweeps.ClassExit, "step=1 final 1\nstep=2 final 9")
 		w.idle(lease, m)
-		m.runPrinting(at("s", 0, 2), sweeps.ClassOK, "resumed\nfinal 2\nfinal 3")
+		m.runPrinting(at("s", 0, 2), sweeps.ClassOK, "resumed\nstep=2 final 2\nstep=3 final 3")
 		_, err := w.Reread(w.Context(), "s", finalRule, false)
 		must(w.T, err)
 		trial, err := w.FindTrial("name-s/0")
@@ -200,7 +165,7 @@ type shortenedLogs struct{ coordinator.LogStore }
 func (shortenedLogs) IsShortened(sweeps.SweepID) bool { return true }
 
 func TestRefusedRereadChangesNothing(t *testing.T) {
-	withOutputReader(t, func(w *world, m *machine) {
+	withOneSlot(t, func(w *world, m *machine) {
 		w.submit("s", 1, "")
 		m.runPrinting(at("s", 0, 1), sweeps.ClassOK, "final 1", 7)
 		refused := func(pattern string, want error) {
@@ -213,13 +178,11 @@ func TestRefusedRereadChangesNothing(t *testing.T) {
 		refused(`(`, sweeps.ErrInvalid)
 		w.logs.LogStore = shortenedLogs{w.logs.LogStore}
 		refused(`final (\S+)`, sweeps.ErrConflict)
-		w.restart()
-		refused(`final (\S+)`, sweeps.ErrUnavailable)
 	})
 }
 
 func TestEditReadsNewMetricsFromEarlierOutput(t *testing.T) {
-	withOutputReader(t, func(w *world, m *machine) {
+	withOneSlot(t, func(w *world, m *machine) {
 		w.submit("s", 2, "")
 		m.runPrinting(at("s", 0, 1), sweeps.ClassOK, "loss=1 acc=0.5", 7)
 		for _, c := range []struct {
@@ -238,7 +201,7 @@ func TestEditReadsNewMetricsFromEarlierOutput(t *testing.T) {
 }
 
 func TestObjectiveIsRecordedInTheUnitOfTheFirstTrial(t *testing.T) {
-	withOutputReader(t, func(w *world, m *machine) {
+	withOneSlot(t, func(w *world, m *machine) {
 		w.submit("s", 2, "")
 		for i, c := range []struct {
 			text, unit string

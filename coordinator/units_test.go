@@ -2,8 +2,6 @@ package coordinator_test
 
 import (
 	"fmt"
-	"io"
-	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -11,22 +9,6 @@ import (
 	"swath/coordinator"
 	"swath/sweeps"
 )
-
-// readUnits is a small [curves.RecordedUnits] for the output "b=VALUE UNIT", which readLines converts only to milliseconds.
-func readUnits(_ []sweeps.MetricRule, stdout, _ io.Reader, recorded map[string][]float64) (map[string]string, error) {
-	text, err := io.ReadAll(stdout)
-	number, unit, _ := strings.Cut(strings.TrimPrefix(string(text), "b="), " ")
-	value, _ := strconv.ParseFloat(number, 64)
-	for _, v := range recorded["b"] {
-		switch v {
-		case value:
-			return map[string]string{"b": unit}, err
-		case value * 1000:
-			return map[string]string{"b": "ms"}, err
-		}
-	}
-	return nil, err
-}
 
 func TestDecisiveMetricsAreRecordedInTheUnitOfTheFirstTrial(t *testing.T) {
 	const listed = "metrics: [b]\n"
@@ -49,7 +31,7 @@ func TestDecisiveMetricsAreRecordedInTheUnitOfTheFirstTrial(t *testing.T) {
 					if i > 0 {
 						running = append(running, ref)
 					}
-					w.restartWith(func(cfg *coordinator.Config) { cfg.ReadOutput, cfg.RecordedUnits = readLines, readUnits })
+					w.restartWith(func(*coordinator.Config) {})
 					m := w.connect("a", 1, running...)
 					synctest.Wait()
 					m.OnStarted(ref, 0, nil)

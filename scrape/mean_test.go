@@ -9,8 +9,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"swath/scrape"
+	"swath/scrape/logmetrics"
 	"swath/sweeps"
-	"swath/worker/exec"
 )
 
 // The mean of folds and repetitions counts if a rule says so.
@@ -137,7 +137,7 @@ func TestAValueAfterTheLastFold(t *testing.T) {
 		printFolds("Fold $K\nacc: 0.3\nacc: $V\n", 0.3, 0.3, 0.9):           false,
 	} {
 		source := readMean(t, scrape.Rule{Name: "acc"}, printed)
-		hint := exec.AmbiguityHint("acc", *source).Text
+		hint := logmetrics.AmbiguityHint("acc", *source).Text
 		if (hint != "") != want || (want && !strings.Contains(hint, `"acc: 0.1"`)) {
 			t.Errorf("%q: the warning is %q, want one: %t", printed, hint, want)
 		}

@@ -16,6 +16,7 @@ import (
 	"swath/internal/memo"
 	"swath/internal/textfile"
 	"swath/proto/wire"
+	"swath/scrape/logmetrics"
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/worker/code"
@@ -79,7 +80,7 @@ func (at *attempt) appendResultFile(read exec.Position) (added bool, hint sweeps
 		workDir.lastEnd = ended
 	}
 	hasResult := func(text string) bool {
-		_, forms, _, err := exec.ParsePrintedMetrics(at.task.Metrics, strings.NewReader(withFileHeading("file", text)), strings.NewReader(""))
+		_, forms, _, err := logmetrics.Parse(at.task.Metrics, strings.NewReader(withFileHeading("file", text)), strings.NewReader(""))
 		return err == nil && forms[objective].Line != ""
 	}
 

@@ -17,7 +17,6 @@ import (
 	"swath/internal/fileio"
 	"swath/sweeps"
 	"swath/trainer/builtin"
-	"swath/worker/exec"
 )
 
 // Only this file knows the store of a home: another store would be chosen here.
@@ -55,9 +54,6 @@ func newCoordinator(s *stores, dir, backups string, cfg coordinator.Config) *coo
 	cfg.ProjectBackups = projectbackup.Open(dir)
 	cfg.Blobs = s.Blobs
 	cfg.Artifacts = s.Artifacts
-	cfg.ReadOutput = exec.ParsePrintedMetrics
-	cfg.RecordedUnits = exec.RecordedUnits
-	cfg.SurveyOutput, cfg.QuoteOutput = exec.SurveyOutput, exec.QuoteOutput
 	cfg.EpochMetrics = map[string]sweeps.EpochMetrics{}
 	for _, name := range builtin.Names() {
 		t, _ := builtin.Lookup(name)

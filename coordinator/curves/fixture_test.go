@@ -13,9 +13,9 @@ import (
 	"swath/coordinator/storetest"
 	"swath/results"
 	"swath/results/analysis"
+	"swath/scrape/logmetrics"
 	"swath/sweeps"
 	"swath/sweeps/spec"
-	"swath/worker/exec"
 )
 
 // fixture is a sweep in in-memory stores, whose objective is acc. It has the real parser, but no coordinator.
@@ -43,7 +43,6 @@ func newFixture(t *testing.T, keys string) *fixture {
 	f.must(err)
 	f.file = file
 	cfg := curves.Config{
-		ReadOutput: exec.ParsePrintedMetrics, SurveyOutput: exec.SurveyOutput, QuoteOutput: exec.QuoteOutput, RecordedUnits: exec.RecordedUnits,
 		Now: time.Now, Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
 	}
 	f.Curves = curves.New(f.store, &f.metrics, &f.logs, cfg, curves.Hooks{
@@ -82,7 +81,7 @@ func (f *fixture) record(output string) *sweeps.Trial {
 	}
 	_, err := f.logs.Append(trial.LatestAttempt(), "stdout", 0, []byte(output))
 	f.must(err)
-	points, _, _, err := exec.ParsePrintedMetrics(f.file.OutputRules(), strings.NewReader(output), strings.NewReader(""))
+	points, _, _, err := logmetrics.Parse(f.file.OutputRules(), strings.NewReader(output), strings.NewReader(""))
 	f.must(err)
 	_, err = f.metrics.Append([]curves.Batch{{Ref: trial.LatestAttempt(), Points: points}})
 	f.must(err)

@@ -8,6 +8,7 @@ import (
 
 	"swath/internal/plural"
 	"swath/results"
+	"swath/scrape/logmetrics"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -75,7 +76,7 @@ func (v View) hasPrintedResult(sw *sweeps.Sweep) bool {
 		hasLines = from.Line != "" && from.Logger == ""
 	}
 	isPrinted := hasLines && !sw.CountedLines.Reported && v.file.Trainer == ""
-	return isPrinted && v.c.cfg.SurveyOutput != nil && !v.file.IsDerived(name) && v.file.Aggregation(name).Last <= 1
+	return isPrinted && !v.file.IsDerived(name) && v.file.Aggregation(name).Last <= 1
 }
 
 // surveyFunc finds the metrics in an attempt's output, or in an excerpt of it. Long curves keep their values at a step.
@@ -127,7 +128,7 @@ func (v View) quoteResultLine(sw *sweeps.Sweep, t *sweeps.Trial, contextLines in
 		return quote, err
 	}
 	sweeps.BlankTruncationNotes(text)
-	quote.lines, quote.resultIndex = v.c.cfg.QuoteOutput(string(text), int(offset-from), contextLines, value, sw.Unit)
+	quote.lines, quote.resultIndex = logmetrics.Quote(string(text), int(offset-from), contextLines, value, sw.Unit)
 	return quote, nil
 }
 

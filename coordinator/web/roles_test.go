@@ -491,9 +491,6 @@ func newLab(t *testing.T, role sweeps.Role) *lab {
 	log := slog.New(slog.DiscardHandler)
 	cfg := coordinator.Config{Dispatch: dispatch.DefaultConfig(), Log: log, Artifacts: artifacts, Blobs: &storetest.MemBlobs{}}
 	cfg.FindInBackup = func(_, name string) (files.SweepBackup, error) { return emptyBackup{sweep: backups[name]}, nil }
-	cfg.ReadOutput = func([]sweeps.MetricRule, io.Reader, io.Reader) (_ []sweeps.Point, _ map[string]sweeps.PrintedForm, _ map[string]sweeps.Hint, _ error) {
-		return
-	}
 	l.c = coordinator.New(l.store, &storetest.MemMetrics{}, logs, cfg)
 	ctx, cancel := context.WithCancel(context.Background())
 	stopped := make(chan error, 1)

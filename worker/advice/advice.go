@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"swath/scrape"
+	"swath/scrape/logmetrics"
 	"swath/sweeps"
 	"swath/worker/code"
 	"swath/worker/exec"
@@ -76,7 +77,7 @@ func (t *Trial) ambiguousMetricHint() sweeps.Hint {
 		named = append(named, rule.Name)
 	}
 	for _, metric := range slices.Concat(named, slices.Sorted(maps.Keys(t.ReadPosition.Sources))) {
-		hint := exec.AmbiguityHint(metric, t.ReadPosition.Sources[metric])
+		hint := logmetrics.AmbiguityHint(metric, t.ReadPosition.Sources[metric])
 		if hint.Text == "" {
 			continue
 		}

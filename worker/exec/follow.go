@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"swath/scrape"
+	"swath/scrape/logmetrics"
 	"swath/sweeps"
 	"swath/trainer/protocol"
 )
@@ -27,7 +28,7 @@ var streams = [2]Stream{Stdout, Stderr}
 
 // Follow returns the follower of the attempt in a directory. An attempt must have only one at a time.
 func Follow(attemptDir string, rules []sweeps.MetricRule) *Follower {
-	f := &Follower{dir: attemptDir, rules: toScrapeRules(rules)}
+	f := &Follower{dir: attemptDir, rules: logmetrics.Rules(rules)}
 	f.parsers = sync.OnceValues(func() (parsers [2]*scrape.Parser, err error) {
 		memory := sync.OnceValue(f.inheritedMemory)
 		for i, stream := range streams {

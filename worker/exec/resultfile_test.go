@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"swath/scrape/logmetrics"
 	"swath/sweeps"
 )
 
@@ -36,7 +37,7 @@ func TestResultFilesAreReadLikePrintedOutput(t *testing.T) {
 		{"r.csv", "fold,acc\n0,0.7\n1,0.9\nmean,0.8\n", "acc", []float64{0.8}},
 	} {
 		text, _ := ResultFileAsOutput(c.file, c.content)
-		points, _, doubts, err := ParsePrintedMetrics([]sweeps.MetricRule{{Name: c.metric}}, strings.NewReader(text), strings.NewReader(""))
+		points, _, doubts, err := logmetrics.Parse([]sweeps.MetricRule{{Name: c.metric}}, strings.NewReader(text), strings.NewReader(""))
 		var got []float64
 		for _, p := range points {
 			got = append(got, p.Value)

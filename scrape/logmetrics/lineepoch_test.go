@@ -1,4 +1,4 @@
-package exec
+package logmetrics
 
 import (
 	"strings"
@@ -18,7 +18,7 @@ func TestALineKeepsItsEpochBesideItsStep(t *testing.T) {
 		"step=1200 time/epoch: 12 loss=0.5":  {Step: 1200},
 		"step=1200 best epoch: 2 loss = 0.5": {Step: 1200},
 	} {
-		points, _, _, err := ParsePrintedMetrics([]sweeps.MetricRule{{Name: "loss"}}, strings.NewReader(line+"\n"), strings.NewReader(""))
+		points, _, _, err := Parse([]sweeps.MetricRule{{Name: "loss"}}, strings.NewReader(line+"\n"), strings.NewReader(""))
 		if err != nil || len(points) != 1 {
 			t.Fatalf("%q has the points %+v (%v), want one", line, points, err)
 		}

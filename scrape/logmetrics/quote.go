@@ -1,4 +1,4 @@
-package exec
+package logmetrics
 
 import (
 	"slices"
@@ -7,9 +7,9 @@ import (
 	"swath/scrape"
 )
 
-// QuoteOutput returns the line at an offset of some output, with up to around lines on each side, and its index among them. Of the others,
+// Quote returns the line at an offset of some output, with up to around lines on each side, and its index among them. Of the others,
 // it leaves out empty lines and what a terminal would have overwritten. It returns no lines unless that line has a value, which is given in a unit.
-func QuoteOutput(text string, offset, around int, value float64, unit string) (lines []string, own int) {
+func Quote(text string, offset, around int, value float64, unit string) (lines []string, own int) {
 	start := strings.LastIndexAny(text[:offset], "\r\n") + 1
 	end := len(text)
 	if n := strings.IndexAny(text[offset:], "\r\n"); n >= 0 {

@@ -1,11 +1,11 @@
-package exec_test
+package logmetrics_test
 
 import (
 	"strings"
 	"testing"
 
+	"swath/scrape/logmetrics"
 	"swath/sweeps"
-	"swath/worker/exec"
 )
 
 func TestRecordedUnits(t *testing.T) {
@@ -26,7 +26,7 @@ func TestRecordedUnits(t *testing.T) {
 		{"cost: 1.2s\n", []float64{1.2345}, ""}, // the script has reported it
 		{"nothing\n", []float64{1}, ""},
 	} {
-		units, err := exec.RecordedUnits([]sweeps.MetricRule{{Name: "cost"}}, strings.NewReader(c.output), strings.NewReader(""), map[string][]float64{"cost": c.recorded})
+		units, err := logmetrics.RecordedUnits([]sweeps.MetricRule{{Name: "cost"}}, strings.NewReader(c.output), strings.NewReader(""), map[string][]float64{"cost": c.recorded})
 		if units["cost"] != c.want || err != nil {
 			t.Errorf("%q recorded as %v: got %q, %v; want %q", c.output, c.recorded, units["cost"], err, c.want)
 		}
