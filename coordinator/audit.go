@@ -14,7 +14,8 @@ import (
 	"swath/sweeps/spec"
 )
 
-// A user's action and its audit log entry are written in the same commit.
+// A user's action and its audit log entry are written in the same commit. The log is only a record for users, because it drops old
+// entries. What a rule needs is in [sweeps.CommandHistory].
 
 // withUserFrom returns the request with the user of the context.
 func (r request) withUserFrom(ctx context.Context) request {
@@ -108,7 +109,7 @@ func (c *Coordinator) auditEntryForEvent(state *dispatch.State, ev dispatch.Even
 			a.Command = "discard --undo"
 		}
 		for _, m := range e.Updates {
-			a.Detail += fmt.Sprintf(" %d", m.Ref.Index) // prunerHistory reads these
+			a.Detail += fmt.Sprintf(" %d", m.Ref.Index)
 		}
 		return a
 	case dispatch.Rerun:

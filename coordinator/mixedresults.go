@@ -2,7 +2,6 @@ package coordinator
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -23,24 +22,23 @@ func (c *Coordinator) HasMixedResults(sw *sweeps.Sweep) bool {
 
 // withheldWinnerWarning returns the warning that withholds the winner, if the results need one. changes are the warnings that name the
 // outdated trials.
-func (c *Coordinator) withheldWinnerWarning(sw *sweeps.Sweep, states []sweeps.CodeState, changes sweeps.Warnings) (sweeps.Warnings, error) {
+func withheldWinnerWarning(sw *sweeps.Sweep, states []sweeps.CodeState, changes sweeps.Warnings) sweeps.Warnings {
 	mayMixCode := changes.Has(sweeps.WarnCodeChanged) && sw.Warnings.Has(sweeps.WarnEditApplied)
 	mayMix := mayMixCode || changes.Has(sweeps.WarnDataChanged) || changes.Has(sweeps.WarnPackages)
 	if !mayMix || sw.Counts.Finished+sw.Counts.Running < 2 {
-		return nil, nil
+		return nil
 	}
-	commands, err := c.store.AuditLog(func(a sweeps.AuditEntry) bool {
-		takesNewVersion := a.By != swathItself.name && slices.Contains([]string{"rerun", "resume", "extend", "edit"}, a.Command)
-		return a.Sweep == sw.ID && a.At.After(sw.MixAcceptedAt) && takesNewVersion
-	}, 0)
-	if err != nil {
-		return nil, fmt.Errorf("read the audit log: %w", err)
+	periodStarts := []time.Time{sw.MixAcceptedAt}
+	for _, at := range sw.Commands.VersionRequests {
+		if at.After(sw.MixAcceptedAt) {
+			periodStarts = append(periodStarts, at)
+		}
 	}
 	var causes []string
 	var until time.Time
-	for _, command := range append(commands, sweeps.AuditEntry{At: sw.MixAcceptedAt}) { // the newest first
-		found := sweeps.CompareCode(withStartVersions(onlyStartedBetween(states, command.At, until)))
-		until = command.At
+	for _, from := range slices.Backward(periodStarts) {
+		found := sweeps.CompareCode(withStartVersions(onlyStartedBetween(states, from, until)))
+		until = from
 		if mayMixCode && len(found.Version.Trials) > 0 {
 			causes = append(causes, "the code")
 		}
@@ -52,10 +50,10 @@ func (c *Coordinator) withheldWinnerWarning(sw *sweeps.Sweep, states []sweeps.Co
 		}
 	}
 	if causes == nil {
-		return nil, nil
+		return nil
 	}
 	slices.Sort(causes)
-	return withholdWinner(sw, strings.Join(slices.Compact(causes), " and ")+" changed while the sweep ran"), nil
+	return withholdWinner(sw, strings.Join(slices.Compact(causes), " and ")+" changed while the sweep ran")
 }
 
 // withholdWinner returns the warning that withholds a sweep's winner for a reason.

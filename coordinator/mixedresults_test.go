@@ -7,21 +7,6 @@ import (
 	"swath/sweeps"
 )
 
-// auditedStore has only an audit log, the newest entry first.
-type auditedStore struct {
-	Store
-	entries []sweeps.AuditEntry
-}
-
-func (s auditedStore) AuditLog(matches func(sweeps.AuditEntry) bool, _ int) (list []sweeps.AuditEntry, _ error) {
-	for _, a := range s.entries {
-		if matches(a) {
-			list = append(list, a)
-		}
-	}
-	return list, nil
-}
-
 func TestWhichMixOfCodeWithholdsTheWinner(t *testing.T) {
 	for _, c := range []struct {
 		name                string
@@ -46,10 +31,9 @@ func TestWhichMixOfCodeWithholdsTheWinner(t *testing.T) {
 		for i := int64(len(c.versions)) - 1; i >= 0; i-- {
 			states = append(states, sweeps.CodeState{Use: sweeps.StateResult, Trial: i, Version: c.versions[i], Started: time.Unix(10*(i+1), 0)})
 		}
-		coordinator := &Coordinator{store: auditedStore{entries: []sweeps.AuditEntry{{Command: "rerun", At: time.Unix(c.rerunAt, 0)}}}}
-		list, err := coordinator.withheldWinnerWarning(sw, states, sweeps.Warnings{{Kind: sweeps.WarnCodeChanged}})
-		if err != nil || list.Has(sweeps.WarnMixedResults) != c.want {
-			t.Errorf("%s: got %v, %v", c.name, list, err)
+		sw.Commands.VersionRequests.Add(time.Unix(c.rerunAt, 0))
+		if list := withheldWinnerWarning(sw, states, sweeps.Warnings{{Kind: sweeps.WarnCodeChanged}}); list.Has(sweeps.WarnMixedResults) != c.want {
+			t.Errorf("%s: got %v", c.name, list)
 		}
 	}
 }

@@ -37,10 +37,9 @@
 //   - sweeps/spec/marks.go reads the comments that swath writes into a sweep file instead of keys. They mark guessed outputs that the user has
 //     not confirmed, a suggested run_cap, and a baseline outside the grid. Add no more of them.
 //   - ParseHint, Hint.Warnings, and the decoders in packages boltstore and wire read old records, which have no kinds.
-//   - ColumnsErrorPrefix, ParsePreparation, commandLabel, SelfCheckFailed, OutdatedJobReason, SilenceMessage and LongerJobsNotice are needed
+//   - ColumnsErrorPrefix, ParsePreparation, commandLabel, SelfCheckFailed, OutdatedJobReason and SilenceMessage are needed
 //     because only text arrives from the other process.
-//   - hasCopiesOfModels in package projectbackup reads a worker's warning, which is the only place that names a replaced model. The worker
-//     knows nothing of the backup.
+//   - [Warning.WithFactsFromText] reads the warnings of earlier releases, which have no fields for their facts.
 //   - tabular.Wrap, unwrappedLine, and code that trims a prefix to compose a message change only the layout.
 //   - In the dashboard, withoutRepetitions hides the lines of `swath explain` that a trial's page shows elsewhere.
 //   - In Python, CALL_TERMS and the searches of trial logs for "swath warning:" and "in _load" adapt messages for a caller without a sweep file.

@@ -25,5 +25,5 @@ func NoGPUWarning(sweep string) string {
 // the original time, such as "4x".
 const LabelNextJobTime = "next_job_time"
 
-// LongerJobsNotice precedes the value of [LabelNextJobTime] in the warning about such a trial. The launcher acts on that warning.
+// LongerJobsNotice precedes the value of [LabelNextJobTime] in the warning about such a trial. Launchers of protocol 2 search for it.
 const LongerJobsNotice = "new jobs request up to "

@@ -188,7 +188,8 @@ func (at *attempt) finalizeForHandover() (record []byte, err error) {
 		if out.OK() {
 			_, resultFileHint = at.appendResultFile(read)
 		}
-		at.program.warnings = append(slices.Clip(at.program.warnings), resultFileHint, at.replacedModelHint, at.sharedFilesHint(out, at.readFunctionSummary()), at.incompleteSearchHint(), at.unusedGPUHint(read))
+		at.program.warnings = append(slices.Clip(at.program.warnings), resultFileHint, at.sharedFilesHint(out, at.readFunctionSummary()), at.incompleteSearchHint(), at.unusedGPUHint(read))
+		at.program.findings = at.lostModels
 	}
 	at.concluded = true
 	at.uploads.SaveScore()

@@ -237,7 +237,7 @@ func TestOnlyReplacedFilesKeepTheirCopies(t *testing.T) {
 		}
 		f.check(os.Remove(f.path("forged.csv")))
 		f.check(exec.CommandContext(t.Context(), "sh", "-c", strings.Split(notes[0].Fix, "`")[3]).Run())
-		lost := sweeps.Warning{Kind: sweeps.WarnReplacedModel, Problem: "a model from before the sweep is lost: runs/my model.pt was deleted"}
+		lost := sweeps.Warning{Kind: sweeps.WarnReplacedModel, Paths: []string{"runs/my model.pt"}}
 		if notes := f.status(sweeps.SweepFinished, time.Now(), lost); len(notes) > 0 {
 			t.Errorf("all files are restored, but got %v", notes)
 		}
@@ -256,16 +256,16 @@ func TestAWarningStaysForAModelWithoutACopy(t *testing.T) {
 	f := newFixture(t)
 	f.write("out/model.pt", "first", 5)
 	f.take("s1")
-	for changes, stays := range map[string]bool{
-		"out/model.pt was replaced":                             false,
-		"my out/model.pt was replaced":                          true,
-		"model.pt was replaced":                                 true,
-		"other/out/model.pt was deleted":                        true,
-		"../big/model.pt was deleted, out/model.pt was deleted": true,
+	for paths, stays := range map[string]bool{
+		"out/model.pt":                 false,
+		"my out/model.pt":              true,
+		"model.pt":                     true,
+		"other/out/model.pt":           true,
+		"../big/model.pt,out/model.pt": true,
 	} {
-		w := sweeps.Warning{Kind: sweeps.WarnReplacedModel, Problem: "a model from before the sweep is lost: " + changes}
+		w := sweeps.Warning{Kind: sweeps.WarnReplacedModel, Paths: strings.Split(paths, ",")}
 		if got := f.status(sweeps.SweepRunning, time.Time{}, w).Has(sweeps.WarnReplacedModel); got != stays {
-			t.Errorf("%s: the warning stays: %v, want %v", changes, got, stays)
+			t.Errorf("%s: the warning stays: %v, want %v", paths, got, stays)
 		}
 	}
 }
@@ -306,7 +306,7 @@ func TestARestoredFileKeepsItsCopyWhileAnotherSweepMayReplaceIt(t *testing.T) {
 	f.status(sweeps.SweepFinished, time.Now())
 	f.wantCopies("s1")
 	f.write("clf.pkl", "third", 0)
-	lost := sweeps.Warning{Kind: sweeps.WarnReplacedModel, Problem: "a model from before the sweep is lost: clf.pkl was replaced"}
+	lost := sweeps.Warning{Kind: sweeps.WarnReplacedModel, Paths: []string{"clf.pkl"}}
 	if !f.status(sweeps.SweepRunning, time.Time{}, lost).Has(sweeps.WarnReplacedModel) {
 		t.Error("the warning was withdrawn, although the file has no copy anymore")
 	}

@@ -13,7 +13,6 @@ import (
 
 	"swath/internal/chunk"
 	"swath/internal/fileio"
-	"swath/internal/lazyregexp"
 	"swath/sweeps"
 )
 
@@ -70,7 +69,7 @@ func (s Store) ReportAndPrune(st *sweeps.SweepStatus, isInterrupted bool) {
 		_ = m.write(dir) // likewise
 	}
 	st.AllWarnings = slices.DeleteFunc(slices.Clone(st.AllWarnings), func(w sweeps.Warning) bool {
-		return w.Kind == sweeps.WarnReplacedModel && m.hasCopiesOfModels(w.Problem, st.WorkDir, safe)
+		return w.Kind == sweeps.WarnReplacedModel && m.hasCopiesOfModels(w, st.WorkDir, safe)
 	})
 	if note, hasChanges := m.describeChanges(dir, changed); hasChanges {
 		st.AllWarnings.Add(note)
@@ -191,30 +190,23 @@ func hasPrefix(path, prefixPath string) bool {
 	}
 }
 
-var moreModels = lazyregexp.New(`, \d+ more$`)
-
 // hasCopiesOfModels reports whether all models that a worker's warning calls lost have a copy.
-func (m *manifest) hasCopiesOfModels(warning, workDir string, copies []file) bool {
-	rest := warning
-	for _, f := range copies {
-		rest = m.withoutModel(rest, workDir, f)
+func (m *manifest) hasCopiesOfModels(w sweeps.Warning, workDir string, copies []file) bool {
+	lacksCopy := func(name string) bool {
+		return !slices.ContainsFunc(copies, func(f file) bool { return m.nameInWarnings(workDir, f) == name })
 	}
-	namesOnlyCopies := rest != warning && !strings.Contains(rest, " was ") // a warning in other words must stay
-	return namesOnlyCopies && (m.HasAllModels || !moreModels().MatchString(rest))
+	return len(w.Paths) > 0 && !slices.ContainsFunc(w.Paths, lacksCopy) && (m.HasAllModels || !w.HasMorePaths)
 }
 
 // isNamedByWorker reports whether a worker has seen a trial replace or delete a file.
 func (m *manifest) isNamedByWorker(st *sweeps.SweepStatus, f file) bool {
 	return slices.ContainsFunc(st.AllWarnings, func(w sweeps.Warning) bool {
-		return w.Kind == sweeps.WarnReplacedModel && m.withoutModel(w.Problem, st.WorkDir, f) != w.Problem
+		return w.Kind == sweeps.WarnReplacedModel && slices.Contains(w.Paths, m.nameInWarnings(st.WorkDir, f))
 	})
 }
 
-// withoutModel removes a file from a worker's warning about lost models. Workers know nothing of the backup, and send only text.
-func (m *manifest) withoutModel(warning, workDir string, f file) string {
+// nameInWarnings returns a file's path as [sweeps.Warning.Paths] has it.
+func (m *manifest) nameInWarnings(workDir string, f file) string {
 	name, _ := filepath.Rel(workDir, pathIn(m.Root, f.Path)) // without a name, nothing matches
-	for _, separator := range []string{": ", ", "} {
-		warning = strings.Replace(warning, separator+strings.ToValidUTF8(filepath.ToSlash(name), "?")+" was ", separator, 1)
-	}
-	return warning
+	return strings.ToValidUTF8(filepath.ToSlash(name), "?")
 }

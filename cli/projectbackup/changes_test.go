@@ -63,7 +63,7 @@ func TestAChangeAfterTheEndKeepsItsCopyButIsNotReported(t *testing.T) {
 	f.wantCopies("s1", "a.csv", "b.csv", "drafts/old.tex", "model.pt", "paper.tex")
 
 	// A worker has seen that a trial replaced the model. And what was reported stays so, even after another change.
-	lost := sweeps.Warning{Kind: sweeps.WarnReplacedModel, Problem: "a model from before the sweep is lost: model.pt was replaced"}
+	lost := sweeps.Warning{Kind: sweeps.WarnReplacedModel, Paths: []string{"model.pt"}}
 	f.write("a.csv", "later", 0)
 	f.restoreAll(f.status(sweeps.SweepFinished, end, lost))
 	for name, want := range map[string]string{"a.csv": "first", "b.csv": "first", "model.pt": "first", "paper.tex": "later"} {

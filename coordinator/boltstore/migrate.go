@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -22,9 +23,9 @@ import (
 // migrateSweep must record the old one as plain data.
 
 // migratedSchema is the first schema of state.db whose sweeps need no conversion.
-const migratedSchema = 7
+const migratedSchema = 8
 
-// formerFields are the fields of a sweep's record that only earlier schemas have.
+// formerFields are the fields of a sweep's record that only the schemas before 7 have.
 type formerFields struct {
 	// Features names the keys and the rules that the sweep's coordinator applied. Releases up to 1d76eb96 list none.
 	Features []string `json:"features"`
@@ -47,7 +48,59 @@ func migrateSweeps(f *boltFile, tx *bbolt.Tx) error {
 }
 
 // migrateSweep returns today's form of a sweep that was read from an earlier schema.
-func (s *stateStore) migrateSweep(tx *bbolt.Tx, number []byte, sw *sweeps.Sweep) (*sweeps.Sweep, error) {
+func (s *stateStore) migrateSweep(tx *bbolt.Tx, number []byte, sw *sweeps.Sweep) (_ *sweeps.Sweep, err error) {
+	if s.f.schema < 7 {
+		if sw, err = s.migrateToSchema7(tx, number, sw); err != nil {
+			return nil, err
+		}
+	}
+	for i, w := range sw.Warnings {
+		sw.Warnings[i] = w.WithFactsFromText()
+	}
+	histories, err := s.formerCommands.Load(struct{}{}, func() (commandHistories, error) { return commandsInAuditLog(tx) })
+	sw.Commands = histories[sw.ID]
+	return sw, err
+}
+
+type commandHistories map[sweeps.SweepID]sweeps.CommandHistory
+
+// commandsInAuditLog returns the commands of all sweeps, which only the audit log has up to schema 7.
+func commandsInAuditLog(tx *bbolt.Tx) (commandHistories, error) {
+	histories := commandHistories{}
+	bucket := tx.Bucket(auditBucket)
+	if bucket == nil {
+		return histories, nil
+	}
+	return histories, bucket.ForEach(func(_, record []byte) error {
+		var a sweeps.AuditEntry
+		_ = json.Unmarshal(record, &a) // a damaged entry names no command, and must not keep the home from opening
+		h := histories[a.Sweep]
+		if a.By != "swath" && slices.Contains([]string{"rerun", "resume", "extend", "edit"}, a.Command) {
+			h.VersionRequests.Add(a.At)
+		}
+		switch a.Command {
+		case "rerun":
+			h.Reruns.Add(a.At)
+		case "discard":
+			h.AddDiscard(a.At, indicesIn(a.Detail))
+		}
+		histories[a.Sweep] = h
+		return nil
+	})
+}
+
+// indicesIn returns the numbers in a text such as "trials 3 5".
+func indicesIn(text string) (list []int64) {
+	for word := range strings.FieldsSeq(text) {
+		if index, err := strconv.ParseInt(word, 10, 64); err == nil {
+			list = append(list, index)
+		}
+	}
+	return list
+}
+
+// migrateToSchema7 converts a sweep of schema 5 or 6.
+func (s *stateStore) migrateToSchema7(tx *bbolt.Tx, number []byte, sw *sweeps.Sweep) (*sweeps.Sweep, error) {
 	var former formerFields
 	if err := json.Unmarshal(tx.Bucket(sweepsBucket).Get(number), &former); err != nil {
 		return nil, newDamagedError(s.f.path, err)

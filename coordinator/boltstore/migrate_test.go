@@ -10,11 +10,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"go.etcd.io/bbolt"
 
+	"swath/coordinator"
 	"swath/coordinator/dispatch"
 	"swath/sweeps"
 	"swath/sweeps/spec"
@@ -149,5 +151,48 @@ func TestMigrationCountsUnstartedTrials(t *testing.T) {
 	recountPendingTrials(sw, []*sweeps.Trial{{State: sweeps.TrialPending}, {State: sweeps.TrialPending, Attempt: 1}})
 	if want := (sweeps.Counts{Retrying: 1, Unstarted: 1, Finished: 5}); sw.Counts != want {
 		t.Errorf("got %+v, want %+v", sw.Counts, want)
+	}
+}
+
+func TestMigrationTakesFactsFromTheAuditLogAndFromWarnings(t *testing.T) {
+	second := func(n int64) time.Time { return time.Unix(n, 0) }
+	want := sweeps.CommandHistory{
+		VersionRequests: sweeps.CommandTimes{second(1), second(6)},
+		Reruns:          sweeps.CommandTimes{second(1), second(2)},
+		Discards:        []sweeps.DiscardCommand{{At: second(3), Trials: []int64{3, 15}}},
+	}
+	for _, schema := range []uint32{6, 7} {
+		dir := t.TempDir()
+		s := openHome(t, dir, quick)
+		lost := sweeps.Warning{Kind: sweeps.WarnReplacedModel, Problem: "a model from before the sweep is lost: m.pt was replaced"}
+		err := s.State.Commit(dispatch.Changes{
+			Sweeps: []*sweeps.Sweep{{ID: "s", Name: "s", State: sweeps.SweepFinished, Source: []byte(scriptGrid), Warnings: sweeps.Warnings{lost}}},
+			Audit: []sweeps.AuditEntry{
+				{At: second(1), Sweep: "s", By: "anna", Command: "rerun"},
+				{At: second(2), Sweep: "s", By: "swath", Command: "rerun"},
+				{At: second(3), Sweep: "s", By: "anna", Command: "discard", Detail: "trials 3 15 2…"},
+				{At: second(4), Sweep: "s", By: "anna", Command: "discard --undo", Detail: "trials 3"},
+				{At: second(5), Sweep: "other", By: "anna", Command: "resume"},
+				{At: second(6), Sweep: "s", By: "anna", Command: "edit"},
+			},
+		})
+		if err := errors.Join(err, s.Close()); err != nil {
+			t.Fatal(err)
+		}
+		setSchema(t, filepath.Join(dir, stateLayout.name), schema)
+		state := checkMigration(t, dir).State
+		if err := state.Commit(dispatch.Changes{Audit: make([]sweeps.AuditEntry, coordinator.MaxAuditEntries)}); err != nil {
+			t.Fatal(err)
+		}
+		sw, err := state.Sweep("s")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if diff := cmp.Diff(want, sw.Commands); diff != "" {
+			t.Errorf("schema %d (-want +got):\n%s", schema, diff)
+		}
+		if !slices.Equal(sw.Warnings[0].Paths, []string{"m.pt"}) || sw.ExactSteps != (schema == 6) {
+			t.Errorf("schema %d: the sweep is %+v", schema, sw)
+		}
 	}
 }

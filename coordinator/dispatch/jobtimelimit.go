@@ -31,6 +31,9 @@ func (p *Policy) markWastedAllocation(t *sweeps.Trial, out sweeps.Outcome, nextJ
 		// The text omits the job's length, because a sweep keeps only a few texts of a kind, and the launcher must find this one.
 		out.Hint = sweeps.Hintf(sweeps.WarnTimeLimit, "it starts over, because its job reached the time limit; %s the original time; "+
 			"hint: to choose the time yourself, use the launcher's -- --time=LIMIT", sweeps.LongerJobsNotice+nextJobTime)
+		request := sweeps.NewWarning(out.Hint.Kind, out.Hint.Text)
+		request.NextJobTime = nextJobTime
+		out.AddWarnings(request)
 	case wastedAllocationAfter(t, lastProgressAttempt):
 		out.Outlasted = true
 		out.Message = "it used two whole jobs without progress: " + out.Message

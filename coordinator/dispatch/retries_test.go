@@ -48,7 +48,7 @@ func TestAJobCountsOnlyIfNoLongerOneFollows(t *testing.T) {
 	for i, next := range []string{"4x", "4x", "16x", "", "16x", ""} {
 		trial.Attempt++
 		out := new(Policy).markWastedAllocation(trial, sweeps.Outcome{Class: sweeps.ClassPreempted, Outlasted: true}, next)
-		announces := strings.Contains(out.Hint.Text, sweeps.LongerJobsNotice+next)
+		announces := out.Resumption != nil && out.Resumption.Warnings[0].NextJobTime == next
 		if out.Outlasted != (i == 5) || announces != (next != "") {
 			t.Errorf("job %d: %+v", i, out)
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"regexp"
-	"strings"
 
 	"swath/launch"
 	"swath/sweeps"
@@ -16,7 +15,7 @@ import (
 func announcedRaises(warnings sweeps.Warnings) (most int) {
 	for _, w := range warnings {
 		for raises := most + 1; raises <= launch.MaxTimeRaises; raises++ {
-			if strings.Contains(w.Problem, fmt.Sprint(sweeps.LongerJobsNotice, launch.TimeFactor(raises), "x")) {
+			if w.NextJobTime == fmt.Sprint(launch.TimeFactor(raises), "x") {
 				most = raises
 			}
 		}

@@ -36,7 +36,7 @@ func TestRaisingTheTime(t *testing.T) {
 		k.queue, k.options.RaisesTime = queue, raisesTime
 	}
 	announce := func(factor string) {
-		c.sweep.AllWarnings = sweeps.Warnings{{Kind: sweeps.WarnTimeLimit, Problem: "it starts over; " + sweeps.LongerJobsNotice + factor}}
+		c.sweep.AllWarnings = sweeps.Warnings{{Kind: sweeps.WarnTimeLimit, NextJobTime: factor}}
 	}
 	want := func(when string, n launch.Need) {
 		t.Helper()

@@ -78,15 +78,15 @@ func (w *Watcher) ExistingPathRemedy(file string) (pattern, remedy string) {
 	return pattern, "to give each trial its own, " + outputpaths.Project{Outputs: w.Outputs}.OutputsHint(append(slices.Clip(w.Outputs), entry))
 }
 
-// ReplacedModelHint warns about the models from before the sweep that have been replaced or deleted, about each of them once.
-func (t *Trial) ReplacedModelHint() (hint sweeps.Hint) {
+// ReplacedModelWarning warns about the models from before the sweep that have been replaced or deleted, about each of them once.
+func (t *Trial) ReplacedModelWarning() sweeps.Warnings {
 	if t == nil {
-		return hint
+		return nil
 	}
 	w := t.watcher
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	var changes []string
+	var names, changes []string
 	for _, path := range slices.Sorted(maps.Keys(w.oldModels)) {
 		switch info, err := os.Stat(path); {
 		case os.IsNotExist(err):
@@ -96,11 +96,16 @@ func (t *Trial) ReplacedModelHint() (hint sweeps.Hint) {
 		default:
 			continue
 		}
+		names = append(names, w.relativePath(path))
 		delete(w.oldModels, path)
 	}
 	if changes == nil {
-		return hint
+		return nil
 	}
 	const maxListed = 3
-	return sweeps.Hintf(sweeps.WarnReplacedModel, "a model from before the sweep is lost: %s", plural.JoinAtMost(changes, maxListed))
+	lost := sweeps.Warning{Kind: sweeps.WarnReplacedModel, Problem: "a model from before the sweep is lost: " + plural.JoinAtMost(changes, maxListed), Paths: names}
+	if len(names) > maxListed {
+		lost.Paths, lost.HasMorePaths = names[:maxListed-1], true // as in the text
+	}
+	return sweeps.Warnings{lost}
 }
