@@ -119,7 +119,7 @@ func (w *world) trials(id sweeps.SweepID) string {
 		if t.State == sweeps.TrialRunning {
 			s += " on " + string(t.Worker)
 		}
-		if loss, ok := t.Metrics["loss"]; ok {
+		if loss, ok := t.Shown().Metrics["loss"]; ok {
 			s += fmt.Sprintf(" loss %g", loss.Last)
 		}
 		list = append(list, s)

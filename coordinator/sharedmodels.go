@@ -58,9 +58,9 @@ func (c *Coordinator) reviewModels(ctx context.Context, q dispatch.ReviewModels)
 			return err
 		}
 	}
-	answer := dispatch.ModelsReviewed{ReviewModels: q, Obstacle: review.Obstacle, Unranked: review.Unranked}
-	if unranked := review.Unranked[len(sw.ModelWatch.Unranked):]; len(unranked) > 0 {
-		if _, _, err := c.discardLocked(ctx, sw, indicesOf(unranked), false); err != nil {
+	answer := dispatch.ModelsReviewed{ReviewModels: q, Obstacle: review.Obstacle, Spoiled: review.Spoiled}
+	if spoiled := review.Spoiled[len(sw.ModelWatch.Spoiled):]; len(spoiled) > 0 {
+		if _, _, err := c.discardLocked(ctx, sw, indicesOf(spoiled), sweeps.UnrankedSpoiled); err != nil {
 			return err
 		}
 		answer.PauseReason = "its trials read each other's " + plural.List(sw.ModelWatch.Shared)
@@ -82,7 +82,7 @@ func (c *Coordinator) sharedModelWarnings(sw *sweeps.Sweep) (list sweeps.Warning
 		list.Add(sweeps.NewWarning(sweeps.WarnAddedOutputs, fmt.Sprintf("trials overwrote each other's %s, so swath has added that to `outputs`: "+
 			"each trial now starts without it and saves its own, and any trial that read another one's trains again", plural.List(sw.AddedOutputs))))
 	}
-	if w.Obstacle == "" && len(w.Unranked) == 0 {
+	if w.Obstacle == "" && len(w.Spoiled) == 0 {
 		return list
 	}
 	problem := "the sweep was cancelled while trials shared " + plural.List(w.Shared)
@@ -92,14 +92,14 @@ func (c *Coordinator) sharedModelWarnings(sw *sweeps.Sweep) (list sweeps.Warning
 		problem = fmt.Sprintf("trials share %s, which swath cannot make private, because %s", plural.List(shared), w.Obstacle)
 		fixes = []string{"let the script save and load its model in `$SWATH_CHECKPOINT_DIR`, which is separate for each trial"}
 	}
-	if strings.HasPrefix(w.Obstacle, sweeps.ObstacleCrash) {
+	if w.HasCrashedWithAddedOutputs() {
 		fixes = append(fixes, "if the script needs other files with its model, list them all under `outputs`; if it starts from a model of yours, save under another name")
 	}
-	unranked, _ := c.TrialsAt(sw.ID, indicesOf(w.Unranked)) // after an error, the warning only says less
+	spoiled, _ := c.TrialsAt(sw.ID, indicesOf(w.Spoiled)) // after an error, the warning only says less
 	var indices []int64
 	isAccepted := true
-	for _, t := range unranked {
-		if t.IsDiscarded() && slices.Contains(w.Unranked, t.LatestAttempt()) {
+	for _, t := range spoiled {
+		if t.IsDiscarded() && slices.Contains(w.Spoiled, t.LatestAttempt()) {
 			indices = append(indices, t.Index)
 			isAccepted = isAccepted && t.Ended.Before(sw.MixAcceptedAt)
 		}

@@ -33,6 +33,9 @@ type Row struct {
 	// empty after a success.
 	Class sweeps.Class
 	Error string
+	Cause sweeps.Cause
+	// Unranked says why the result is not ranked; empty if nothing excludes it.
+	Unranked sweeps.Unranked
 	// Started and Ended are the times of the latest attempt; zero if it has not started or ended.
 	Started, Ended time.Time
 	// Code is the version of the program that the latest attempt ran; empty if it is unknown.
@@ -52,6 +55,7 @@ type Row struct {
 // bounds the duration of a trial that still runs. The row shares the trial's parameters. Messages about single trials are
 // made in this way, because a batch of one trial takes 170 times as long.
 func FromTrial(t *sweeps.Trial, objectives Objectives, now time.Time) Row {
+	t = t.Shown()
 	r := Row{
 		Trial:    t.ID,
 		Index:    t.Index,
@@ -63,6 +67,8 @@ func FromTrial(t *sweeps.Trial, objectives Objectives, now time.Time) Row {
 		Duration: max(0, t.Duration(now)),
 		Class:    t.Outcome.Class,
 		Error:    t.Outcome.Message,
+		Cause:    t.Outcome.Cause,
+		Unranked: t.Unranked,
 		Started:  t.Started,
 		Ended:    t.Ended,
 		Code:     t.CodeVersion(), ReusedFrom: t.ReusedFrom.String(), Origin: t.Origin.Kind,
@@ -104,7 +110,7 @@ func (c Cursor) Row() Row {
 		Class: sweeps.Class(at(columns.Class).str), Error: at(columns.Error).str,
 		Started: c.timeValue(columns.Started), Ended: c.timeValue(columns.Ended),
 		Code: at(columns.Code).str, ReusedFrom: at(columns.ReusedFrom).str, Sweep: at(columns.Sweep).str,
-		Origin: sweeps.ParseOriginKind(at(columns.Origin).str),
+		Origin: sweeps.ParseOriginKind(at(columns.Origin).str), Cause: sweeps.Cause(at(columns.Cause).str), Unranked: c.unranked(),
 	}
 	for _, h := range c.batch.Heads() {
 		switch o := c.column(h.Key); {
@@ -146,13 +152,22 @@ func (c Cursor) completion(metric string) sweeps.Completion {
 	return sweeps.CompletionOf(state, class, last.floatOrNaN(), last.kind != missing)
 }
 
+func (c Cursor) unranked() sweeps.Unranked {
+	return sweeps.Unranked(c.value(columns.Key{Name: columns.Unranked}).str)
+}
+
+// Outcome returns how the latest ended attempt ended, as far as the row has it.
+func (r *Row) Outcome() sweeps.Outcome {
+	return sweeps.Outcome{Class: r.Class, Cause: r.Cause, Message: r.Error}
+}
+
 // IsStoppedEarly reports whether the trial was stopped early, by a rule or a user. Its values are those of a shorter training run.
 func (r *Row) IsStoppedEarly() bool {
 	return r.State == sweeps.TrialFinished && r.Class == sweeps.ClassStopped
 }
 
-// IsDiscarded reports whether a user discarded the trial's result; see [sweeps.Trial.IsDiscarded].
-func (r *Row) IsDiscarded() bool { return sweeps.IsDiscarded(r.State, r.Class, len(r.Metrics)) }
+// IsDiscarded is [sweeps.Trial.IsDiscarded].
+func (r *Row) IsDiscarded() bool { return r.State == sweeps.TrialCancelled && r.Unranked.IsDiscard() }
 
 // setNestedParam puts a parameter into its groups.
 func setNestedParam(params map[string]any, h columns.Head, v any) {

@@ -310,7 +310,7 @@ func (s *Selection) gather(list []Column, fn func(batch []byte) error) error {
 	for _, l := range s.objectives.MetricConstraints {
 		probe.metricRange(l.Metric)
 	}
-	wanted := map[columns.Key]bool{{Name: columns.Origin}: true}
+	wanted := map[columns.Key]bool{{Name: columns.Origin}: true, {Name: columns.Unranked}: true, {Name: columns.Cause}: true}
 	for _, o := range probe.batchReader.openColumns {
 		wanted[probe.batchReader.storedKey(o.key)] = true
 	}

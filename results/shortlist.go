@@ -180,7 +180,7 @@ func (s *Selection) selectLeadingConfigurations(file *spec.Spec, chosen map[int6
 		t.tier.stopped = t.tier.stopped || stopped
 		t.tier.diverged = t.tier.diverged || completion == sweeps.CompletionDiverged
 		t.feasibility.Add(completion, c.objectives.MetricConstraints.Check(c.metricRange))
-		if !completion.HasResult(v) {
+		if !completion.HasResult(v, c.unranked()) {
 			return true
 		}
 		for i, v := range [criterionCount]float64{meanOfComplete: v, meanWithStopped: v, meanOfLastValues: c.lastValue(s.Objective.Name)} {

@@ -176,7 +176,7 @@ func (r *Row) HasDiverged(metric string) bool {
 // Result returns the best value of a metric. ok is false if it is no result: the trial did not finish, or it diverged.
 func (r *Row) Result(metric string) (v float64, ok bool) {
 	v, has := r.Best[metric]
-	return v, has && sweeps.CompletionOf(r.State, r.Class, r.Metrics[metric], true).HasResult(v)
+	return v, has && sweeps.CompletionOf(r.State, r.Class, r.Metrics[metric], true).HasResult(v, r.Unranked)
 }
 
 // FeasibleResult returns the best value of a metric. ok is false if the trial cannot be the best one: the value is no result, or the trial

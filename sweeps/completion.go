@@ -34,21 +34,21 @@ func CompletionOf(state TrialState, class Class, last float64, reported bool) Co
 }
 
 // HasResult reports whether a trial's best value is a result. [ResultRule] has decided which value that is.
-func (c Completion) HasResult(best float64) bool {
-	return (c == CompletionFull || c == CompletionStopped) && !IsDiverged(best)
+func (c Completion) HasResult(best float64, unranked Unranked) bool {
+	return (c == CompletionFull || c == CompletionStopped) && !IsDiverged(best) && unranked == ""
 }
 
 // Completion classifies the trial by one of its metrics.
 func (t *Trial) Completion(metric string) Completion {
 	s, reported := t.Metrics[metric]
-	return CompletionOf(t.State, t.Outcome.Class, s.Last, reported)
+	return CompletionOf(t.State, t.Outcome.Class, s.Last, reported && !t.Unranked.IsDiscard())
 }
 
 // Result returns the value by which the trial is ranked, or NaN if it has none.
 func (t *Trial) Result(o Objective) float64 {
 	s, reported := t.Metrics[o.Name]
 	best, _ := s.Best(o.Goal)
-	if !reported || !t.Completion(o.Name).HasResult(best) {
+	if !reported || !t.Completion(o.Name).HasResult(best, t.Unranked) {
 		return math.NaN()
 	}
 	return best

@@ -21,7 +21,7 @@
 //   - Strings, not ordinals, name states and classes wherever they are stored or
 //     sent.
 //   - Each question about a result has one definition, so that a search optimizes what is ranked. [ResultRule] selects a trial's result,
-//     [Completion] says whether it has one, and [Feasibility] whether it meets the metric constraints. spec.Configurations groups trials into
+//     [Completion] and [Unranked] say whether it has one, and [Feasibility] whether it meets the metric constraints. spec.Configurations groups trials into
 //     configurations, and Spec.TrialsPerConfiguration says when one is complete. The search, the ranking, `patience`, `target`, claims and
 //     retention all use these. Pruners judge incomplete curves, so they share only the comparison with a constraint.
 //   - A trial's files belong to the attempt whose score is shown; see [Trial.StartedOverSince].
@@ -30,14 +30,14 @@
 //
 // # Messages
 //
-// Code decides by kinds, sentinel errors and [Trial.Origin], so that a message can be reworded. These places still read swath's own text:
+// Code decides by kinds, sentinel errors, [Cause], [Unranked] and [Trial.Origin], so that a message can be reworded. These places still read swath's own text:
 //
 //   - Labels such as "hint:", "note:" and "error:", and the commands in hints (WithConnFlags), are the markup of messages.
 //   - spec.ParseHintEntries reads hints, because warnings are stored as text. Build such hints with [EntryHint], whose round trip is tested.
 //   - sweeps/spec/marks.go reads the comments that swath writes into a sweep file instead of keys. They mark guessed outputs that the user has
 //     not confirmed, a suggested run_cap, and a baseline outside the grid. Add no more of them.
-//   - ParseHint, Hint.Warnings, and the decoders in packages boltstore and wire read old records, which have no kinds.
-//   - ColumnsErrorPrefix, ParsePreparation, commandLabel, SelfCheckFailed, OutdatedJobReason and SilenceMessage are needed
+//   - ParseHint, Hint.Warnings, Outcome.ConvertFormerText, and the decoders in packages boltstore and wire read old records, which have no kinds.
+//   - ColumnsErrorPrefix, ParsePreparation, commandLabel, SelfCheckFailed and OutdatedJobReason are needed
 //     because only text arrives from the other process.
 //   - [Warning.WithFactsFromText] reads the warnings of earlier releases, which have no fields for their facts.
 //   - tabular.Wrap, unwrappedLine, and code that trims a prefix to compose a message change only the layout.

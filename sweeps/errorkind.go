@@ -14,7 +14,7 @@ var exitCode = lazyregexp.New(`(?i)\b(?:exit code|signal|errno|status|error) -?\
 
 // ErrorKind returns a key that is equal for messages of the same error, even if their numbers differ.
 func ErrorKind(message string) string {
-	key := variableErrorParts().ReplaceAllString(strings.TrimSuffix(message, RecurrenceNote), "#")
+	key := variableErrorParts().ReplaceAllString(strings.TrimSuffix(message, CauseRecurring.Message()), "#")
 	for _, code := range exitCode().FindAllString(message, -1) {
 		key += "\x00" + code
 	}

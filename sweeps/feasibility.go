@@ -31,7 +31,9 @@ func (list MetricConstraints) Check(values func(metric string) (last, low, high 
 
 // MetricRange returns the trial's values of a metric for [MetricConstraints.Check].
 func (t *Trial) MetricRange(metric string) (last, low, high float64) {
-	return t.LastValue(metric), t.Metrics[metric].Min, t.Metrics[metric].Max
+	s := t.Metrics[metric]
+	t.Unranked.Show(&s) // the search must see what the ranking sees
+	return t.LastValue(metric), s.Min, s.Max
 }
 
 // Feasibility decides whether a configuration satisfies the metric constraints. Each of its complete trials must, not only their mean.

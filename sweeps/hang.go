@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -20,14 +19,6 @@ const (
 	minValuesToStop    = 3
 	hangFactor         = 10 // of the trial's own interval, and of the longest finished trial
 )
-
-// SilenceMessage begins the message of an attempt that was stopped for its silence. Workers say that in no other way.
-const SilenceMessage = "it printed and reported nothing for "
-
-// IsSilence reports whether the attempt was stopped for its silence, and has not finished its trial.
-func (o Outcome) IsSilence() bool {
-	return o.Class == ClassTimeout && strings.Contains(o.Message, SilenceMessage)
-}
 
 // Activity is what a worker measures of a running attempt. Its times count only while the machine is awake.
 type Activity struct {

@@ -11,7 +11,7 @@ func BreakMessageIntoLines(message string) string { return messageBreaks.Replace
 
 var messageBreaks = strings.NewReplacer("; hint: ", "\nhint: ", "; warning: ", "\nwarning: ")
 
-// Hint is the most useful warning about an attempt, as its trial's record keeps it. Code must check the kind, never the text.
+// Hint is the most useful warning about an attempt, as its trial's record keeps it. Its kind says only what clears it; [Outcome] has the facts.
 type Hint struct {
 	Kind WarningKind // empty if there is no hint
 	Text string      // "problem; hint: fix"

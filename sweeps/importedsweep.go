@@ -21,6 +21,7 @@ type ImportedTrial struct {
 	Params         Params
 	State          TrialState // finished, failed or cancelled
 	Stopped        bool       // it finished because it was stopped early
+	Pruned         bool       // that stop has left it without a best value
 	Error          string     // why it failed
 	Origin         OriginKind // empty if it was planned, or if that is not known
 	Attempts       int        // 0 if not known

@@ -13,11 +13,8 @@ type ModelUse struct {
 	OnNetworkDisk   bool   `json:"on_network_disk,omitempty"`  // other machines may have the same directory
 }
 
-// The obstacles that only attempts with the added outputs can show.
-const (
-	ObstacleAbsolutePath = "the script builds an absolute path"
-	ObstacleCrash        = "the first trials with their own copy failed" // followed by the error
-)
+// ObstacleAbsolutePath is the obstacle that a worker finds only in attempts with the added outputs. Its value is stored and sent.
+const ObstacleAbsolutePath = "the script builds an absolute path"
 
 // hasReads reports whether a model was read while the attempt ran.
 func (u ModelUse) hasReads() bool { return len(u.Loaded)+len(u.ReadBack) > 0 }

@@ -21,9 +21,14 @@ type ModelWatch struct {
 	Since time.Time `json:"since,omitzero"`
 	Until time.Time `json:"until,omitzero"`
 	Edits int       `json:"edits,omitempty"`
-	// Obstacle and Unranked are those of the last review.
+	// Obstacle and Spoiled are those of the last review. An attempt stays in Spoiled if a user restores its result, so no review discards it again.
 	Obstacle string       `json:"obstacle,omitempty"`
-	Unranked []AttemptRef `json:"unranked,omitempty"`
+	Spoiled  []AttemptRef `json:"unranked,omitempty"`
+}
+
+// HasCrashedWithAddedOutputs reports whether that is the obstacle. Workers report all others.
+func (w *ModelWatch) HasCrashedWithAddedOutputs() bool {
+	return w.Obstacle != "" && !slices.ContainsFunc(w.Reports, func(r ModelReport) bool { return r.Obstacle == w.Obstacle })
 }
 
 // ModelReport is the [ModelUse] of an attempt.
@@ -80,15 +85,15 @@ type ModelReview struct {
 	Resumes      bool    // see [Sweep.ResumesAddedOutputs]
 	Obstacle     string  // why AddedOutputs lacks a shared model; empty if it has all
 	Repeated     []int64 // the trials that train again
-	// Unranked are the results that came from another trial's model, and cannot be repeated. It begins with those of earlier reviews.
-	Unranked []AttemptRef
+	// Spoiled are the results that came from another trial's model, and cannot be repeated. It begins with those of earlier reviews.
+	Spoiled []AttemptRef
 }
 
 // ReviewModels decides about the trials of a sweep. It is a function of the stored records, so it can be repeated after a crash.
 func ReviewModels(sw *Sweep, trials []*Trial) ModelReview {
 	w := &sw.ModelWatch
 	r := modelReviewer{w, slices.DeleteFunc(slices.Clone(trials), func(t *Trial) bool { return t.Run == nil || t.IsReused() })}
-	review := ModelReview{AddedOutputs: w.Shared, Obstacle: w.Obstacle, Unranked: slices.Clip(w.Unranked)}
+	review := ModelReview{AddedOutputs: w.Shared, Obstacle: w.Obstacle, Spoiled: slices.Clip(w.Spoiled)}
 	review.Resumes = slices.ContainsFunc(w.Reports, func(report ModelReport) bool { return report.UsesCheckpoints })
 	obstacle, affectsAdded := r.findObstacle()
 	switch {
@@ -100,7 +105,7 @@ func ReviewModels(sw *Sweep, trials []*Trial) ModelReview {
 
 	var firstSpoiled time.Time
 	for _, t := range r.trials {
-		if !t.State.Terminal() || slices.Contains(w.Unranked, t.LatestAttempt()) {
+		if !t.State.Terminal() || slices.Contains(w.Spoiled, t.LatestAttempt()) {
 			continue
 		}
 		models := r.foreignModelsOf(t, review.AddedOutputs)
@@ -114,7 +119,7 @@ func ReviewModels(sw *Sweep, trials []*Trial) ModelReview {
 				firstSpoiled = t.Started
 			}
 		case !canRepeat && len(models) > 0 && (t.IsDiscarded() || (t.State == TrialFinished && len(t.Metrics) > 0)):
-			review.Unranked = append(review.Unranked, t.LatestAttempt())
+			review.Spoiled = append(review.Spoiled, t.LatestAttempt())
 		}
 	}
 	for _, t := range r.trials { // a trial that has trained on looks better than it is
@@ -209,7 +214,7 @@ func (r modelReviewer) findObstacle() (obstacle string, affectsAdded bool) {
 	}
 	hasFinished := func(a PastAttempt) bool { return !a.Ended.IsZero() && a.Outcome.Class.FinishesTrial() }
 	if len(inView) >= 2 && hasCrashed(inView[0]) && hasCrashed(inView[1]) && !slices.ContainsFunc(inView, hasFinished) {
-		return fmt.Sprintf("%s (%s)", ObstacleCrash, inView[0].Outcome.Describe()), true
+		return fmt.Sprintf("the first trials with their own copy failed (%s)", inView[0].Outcome.Describe()), true
 	}
 	return obstacle, false
 }

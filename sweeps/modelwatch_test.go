@@ -68,7 +68,7 @@ func TestReviewModels(t *testing.T) {
 		}
 		review := ReviewModels(sw, trials)
 		var unranked []int64
-		for _, ref := range review.Unranked {
+		for _, ref := range review.Spoiled {
 			unranked = append(unranked, ref.Index)
 		}
 		if got := fmt.Sprint(review.AddedOutputs, review.Repeated, unranked, review.Obstacle != ""); got != c.want || !sw.ModelWatch.IsDue {

@@ -67,7 +67,7 @@ func (a *Agent) handOverWhenOrphaned(ctx context.Context, stop func()) *handover
 		}
 		if a.hasAttemptIn(phaseWaiting) { // for data or a checkpoint that cannot come
 			for _, at := range a.heldAttempts() {
-				at.stop(sweeps.ClassPreempted, "its job could not reach the coordinator")
+				at.stop(sweeps.Outcome{Class: sweeps.ClassPreempted, Message: "its job could not reach the coordinator"})
 			}
 			continue
 		}

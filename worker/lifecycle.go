@@ -68,7 +68,7 @@ type process interface {
 	StartMethod() string
 	// StartTime is when the process was started; zero if it is not known.
 	StartTime() time.Time
-	Stop(class sweeps.Class, message string)
+	Stop(why sweeps.Outcome)
 	Kill()
 	Wait() (sweeps.Outcome, time.Time)
 	// Done is closed when Wait returns at once.
@@ -172,17 +172,18 @@ func (l *lifecycle) signalFirstReport() {
 
 // stop ends the attempt with SIGTERM, and with SIGKILL after the grace. The outcome gets
 // the given class, unless the attempt has ended or was stopped before. stop does not wait.
-func (l *lifecycle) stop(class sweeps.Class, message string) {
+func (l *lifecycle) stop(why sweeps.Outcome) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.end != nil {
 		return
 	}
 	if l.stopOutcome == nil {
-		l.stopOutcome = &sweeps.Outcome{Class: class, ExitCode: -1, Message: message}
+		why.ExitCode = -1
+		l.stopOutcome = new(why)
 	}
 	l.halt()
-	l.withProcess(func(p process) { p.Stop(class, message) })
+	l.withProcess(func(p process) { p.Stop(why) })
 }
 
 // earlyStopOutcome returns the outcome of an attempt that was stopped before it ran, nil if it was

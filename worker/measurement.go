@@ -102,7 +102,7 @@ func (at *attempt) measuredSoFar() sweeps.Measurement {
 
 // finalMeasurement measures an attempt that may finish its trial. The training of a hung script has ended with its last output.
 func (at *attempt) finalMeasurement(out sweeps.Outcome, read exec.Position) (*sweeps.Measurement, []sweeps.Hint) {
-	if !out.IsSilence() {
+	if !out.Has(sweeps.CauseSilence) {
 		return at.uploads.FinalMeasurement(time.Now(), read)
 	}
 	since := at.meter.silentSince.Load()

@@ -42,7 +42,7 @@ func (at *attempt) watchSilence() {
 			at.unsentActivity.Store(new(activity))
 		}
 		at.meter.silentSince.Store(&lastWritten)
-		at.stop(sweeps.ClassTimeout, sweeps.SilenceMessage+limit.String())
+		at.stop(sweeps.Outcome{Class: sweeps.ClassTimeout, Cause: sweeps.CauseSilence, Message: sweeps.CauseSilence.Message() + limit.String()})
 	})
 }
 

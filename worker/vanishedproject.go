@@ -51,6 +51,6 @@ func (at *attempt) attributeToVanishedProject(end exec.End) sweeps.Outcome {
 	if !end.Began.IsZero() {
 		message += " (" + out.Message + ")"
 	}
-	out.Class, out.Message, out.Hint, out.NoFiles = sweeps.ClassExit, message, sweeps.Hint{}, false
+	out.Class, out.Cause, out.Message, out.Hint, out.NoFiles = sweeps.ClassExit, "", message, sweeps.Hint{}, false
 	return out
 }

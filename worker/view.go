@@ -192,7 +192,7 @@ func (at *attempt) closeView(out sweeps.Outcome) {
 	at.fileWatch.End() // only now does the project have the new files of the view
 	switch hiddenInput := at.hiddenInputHint(out); {
 	case err != nil:
-		at.program.warn(sweeps.WarnOutput, "worker %s cannot store all files that the trial wrote, and keeps them in %s: %v",
+		at.unstoredHint = sweeps.Hintf(sweeps.WarnOutput, "worker %s cannot store all files that the trial wrote, and keeps them in %s: %v",
 			at.agent.cfg.Name, filepath.Dir(at.agent.home.viewDirOf(at.uploads.CheckpointDir)), err)
 	case len(at.task.AddedOutputs) > 0: // the user has not listed them, and modelUse checks that they work
 	case at.view.HasLeakedOutputs():

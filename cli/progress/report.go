@@ -186,7 +186,7 @@ func (e *sweepOutcome) allFailuresReplaced(file *spec.Spec) bool {
 	trials := make([]*sweeps.Trial, len(e.rows))
 	for i, r := range e.rows {
 		trials[i] = &sweeps.Trial{
-			TrialKey: sweeps.TrialKey{Index: r.Index}, State: r.State, Params: r.Params, Outcome: sweeps.Outcome{Class: r.Class, Message: r.Error},
+			TrialKey: sweeps.TrialKey{Index: r.Index}, State: r.State, Params: r.Params, Outcome: r.Outcome(),
 		}
 	}
 	replaced := spec.ReplacedFailures(trials)

@@ -102,7 +102,7 @@ func DescribeModel(ctx context.Context, cl *home.Client, sw *sweeps.SweepStatus,
 	switch final := slices.IndexFunc(unsent, func(u sweeps.UnsentCheckpoint) bool { return u.Complete }); {
 	case final >= 0:
 		return []string{fmt.Sprintf("%s,  only in %s", console.ByteSize(unsent[final].Size), unsent[final].Location())}
-	case model.Outcome.Hint.Kind == sweeps.WarnOutput:
+	case model.Outcome.OutputUnsent:
 		return []string{"its checkpoint was not uploaded; see the warning above"}
 	case len(checkpoints) == 0 && len(best.Checkpoints) > 0:
 		return []string{"its checkpoint has been deleted; `swath rerun " + name + "` trains it again"}

@@ -171,7 +171,7 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 		}
 	case newerUnsent >= 0:
 		a.Warn("this is an earlier checkpoint: %s", unsent[newerUnsent].Describe())
-	case t.Outcome.Hint.Kind == sweeps.WarnOutput && t.State == sweeps.TrialFinished:
+	case t.Outcome.OutputUnsent && t.State == sweeps.TrialFinished:
 		a.Warn("this is an earlier checkpoint, because %s", t.Outcome.Hint.Text)
 	case t.State != sweeps.TrialFinished:
 		a.Warn("this is not a final model, because trial %d is %s", t.Index, t.State)
@@ -318,7 +318,7 @@ func errNoCheckpoint(name string, sw *sweeps.SweepStatus, t *sweeps.Trial, unsen
 	switch {
 	case hasLast:
 		hint = "without --best, the command fetches the trial's last checkpoint; best epochs are kept only if a sweep ranks by them, or has `checkpoints: {keep_best: N}`"
-	case t.Outcome.Hint.Kind == sweeps.WarnOutput:
+	case t.Outcome.OutputUnsent:
 		kind, hint = kindNotUploaded, t.Outcome.Hint.Text
 	case len(unsent) > 0:
 		kind, hint = kindNotUploaded, unsent[0].Describe()

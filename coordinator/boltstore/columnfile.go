@@ -14,7 +14,7 @@ import (
 // that a crash cut off is read up to its last complete entry.
 
 const (
-	columnsMagic = "swath columns 5\n"
+	columnsMagic = "swath columns 6\n"
 	// columnsHeaderSize is where the first entry is.
 	columnsHeaderSize = int64(len(columnsMagic)) + identitySize
 	identitySize      = 32 // padded with zeros

@@ -2,11 +2,11 @@ package boltstore
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"runtime"
 	"slices"
-	"strconv"
 	"sync"
 
 	"go.etcd.io/bbolt"
@@ -150,12 +150,18 @@ type batchScanner struct {
 	summaries     summariesFunc
 	builder       columns.Builder
 	runningTrials []runningTrial
-	buffer        []byte // memory that each batch reuses
-	summary       sweeps.Summary
-	lastIndex     int64  // the highest index in the batch
-	tx            uint64 // the transaction that its last rows were read in
-	run, code     string // run ID of the previous row that has one, and the version of its code
-	gpu           string // the devices of that run
+	buffer        []byte         // memory that each batch reuses
+	metrics       []namedSummary // of the current record
+	facts         sweeps.Trial   // has the fields of the current record's TrialFacts
+	lastIndex     int64          // the highest index in the batch
+	tx            uint64         // the transaction that its last rows were read in
+	run, code     string         // run ID of the previous row, and the version of its code
+	gpu           string         // the devices of that run
+}
+
+type namedSummary struct {
+	name []byte
+	sweeps.Summary
 }
 
 // runningTrial is a trial of the batch whose metrics are not in its record yet.
@@ -260,22 +266,34 @@ func (s *batchScanner) addRunningSummaries() error {
 	return nil
 }
 
-// addTrialRecord adds a record to the builder, as appendTrial encoded it. The result equals that of
-// columns.Builder.Add for the trial that decodeTrial returns.
+// addTrialRecord adds a record to the builder.
 func (s *batchScanner) addTrialRecord(tx *bbolt.Tx, number uint32, index int64, record []byte, allEnded *bool) error {
-	version, c := cursor(record).uvarint()
-	if version < 1 || version > trialVersion {
-		return fmt.Errorf("%w: version %d of a trial", errCorrupt, version)
+	s.lastIndex = index
+	key := sweeps.TrialKey{Sweep: s.sweep, Index: index}
+	if isAdded, err := s.addEndedTrial(tx, number, index, record); isAdded || err != nil {
+		return err
 	}
-	b := &s.builder
+	t, err := s.store.readTrial(tx, number, key)
+	if err != nil {
+		return err
+	}
+	decodedTrials.Add(-1) // readBatches counts all rows
+	*allEnded = *allEnded && t.State.Terminal()
+	if t.State == sweeps.TrialRunning { // its record has the summaries of an earlier attempt
+		t.Metrics = nil
+		s.runningTrials = append(s.runningTrials, runningTrial{s.builder.Rows(), t.LatestAttempt()})
+	}
+	s.builder.Add(t)
+	return nil
+}
+
+// addEndedTrial is a shortcut for nearly all records, without allocations. It adds what columns.Builder.Add would, unless the trial has not
+// ended, is reused, or needs a conversion.
+func (s *batchScanner) addEndedTrial(tx *bbolt.Tx, number uint32, index int64, record []byte) (isAdded bool, err error) {
+	version, c := cursor(record).uvarint()
 	id, c := c.sizedBytes()
 	state, c := c.sizedBytes()
 	params, c := c.sizedBytes()
-	b.BeginRow(index, id)
-	s.lastIndex = index
-	if err := b.SetParamsJSON(params); err != nil {
-		return err
-	}
 	attempt, c := c.varint()
 	returned, c := c.varint()
 	c = c.skipVarints(3) // Charged, Losses, Alone
@@ -294,88 +312,82 @@ func (s *batchScanner) addTrialRecord(tx *bbolt.Tx, number uint32, index int64, 
 	if string(class) == string(sweeps.ClassStopped) {
 		message = nil
 	}
-	if !sweeps.TrialState(state).Terminal() {
-		*allEnded = false
+	hasNoFacts := version == 11 && string(state) == string(sweeps.TrialFinished) && len(message) == 0 && string(class) == string(sweeps.ClassOK)
+	if (version != trialVersion && !hasNoFacts) || !sweeps.TrialState(state).Terminal() {
+		return false, nil
 	}
-	isRunning := string(state) == string(sweeps.TrialRunning)
-	latest := sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: s.sweep, Index: index}, Attempt: int(attempt)}
+	s.metrics = s.metrics[:0]
 	count, c := c.uvarint()
 	for ; count > 0 && c != nil; count-- {
-		var metric []byte
-		metric, c = c.sizedBytes()
-		c = c.summary(&s.summary)
-		if !isRunning { // a running trial's record has the summaries of an earlier attempt
-			b.SetMetric(metric, &s.summary)
-		}
-	}
-	if c == nil {
-		return errCorrupt
+		s.metrics = append(s.metrics, namedSummary{})
+		m := &s.metrics[len(s.metrics)-1]
+		m.name, c = c.sizedBytes()
+		c = c.summary(&m.Summary)
 	}
 
-	// The fields that later versions added; see trialVersion.
 	d := &decoder{b: c}
-	checkpoints := 0
-	if version >= 2 {
-		d.bool() // Continued
-		checkpoints = d.elementCount()
-		for range checkpoints {
-			skipCheckpoint(d)
+	d.bool() // Continued
+	checkpoints := d.elementCount()
+	for range checkpoints {
+		skipCheckpoint(d)
+	}
+	if isReused := d.bool(); isReused {
+		return false, nil
+	}
+	d.bool()       // Silent
+	d.sizedBytes() // Outcome.Hint
+	d.sizedBytes() // Why
+	d.varint()     // Preemptions
+	run := d.sizedBytes()
+	for range d.elementCount() {
+		skipPastAttempt(d)
+	}
+	parent, hasLineage := index, d.bool()
+	if hasLineage {
+		d.varint() // Lineage.First
+		parent = d.varint()
+	}
+	skipToOrigin(d, checkpoints)
+	origin := d.sizedBytes()
+	facts := &s.facts
+	facts.Unranked, facts.Outcome.Cause = "", ""
+	if !hasNoFacts {
+		d.varint() // Origin.Parent
+		d.varint() // Origin.Step
+		if hasLineage {
+			d.varint() // Lineage.Resume
 		}
+		d.bytes(uint64(checkpoints)) // ValuePairing
+		err = decodeFacts(d.sizedBytes(), facts)
 	}
-	var reused []byte             // as "SWEEP/INDEX#ATTEMPT"
-	if version >= 3 && d.bool() { // ReusedFrom is present
-		latest.Sweep = sweeps.SweepID(d.string())
-		latest.Index = d.varint()
-		latest.Attempt = int(d.varint())
-		reused = strconv.AppendInt(append(append(reused, d.sizedBytes()...), '/'), latest.Index, 10)
-		reused = strconv.AppendInt(append(reused, '#'), int64(latest.Attempt), 10)
+	if err = cmp.Or(d.err, err); err != nil {
+		return false, err
 	}
-	if isRunning {
-		s.runningTrials = append(s.runningTrials, runningTrial{b.Rows() - 1, latest})
-	}
-	hasRun := false
-	var why []byte
-	if version >= 4 {
-		d.bool()       // Silent
-		d.sizedBytes() // Outcome.Hint
-		why = d.sizedBytes()
-		d.varint() // Preemptions
-		run := d.sizedBytes()
-		hasRun = len(run) > 0
-		if hasRun && string(run) != s.run {
-			known, err := s.store.readRun(tx, number, string(run))
-			if err != nil {
-				return err
-			}
-			s.run = string(run)
-			s.code = known.Code
-			s.gpu = known.Devices()
-		}
-	}
-	if version >= 5 {
-		for range d.elementCount() {
-			skipPastAttempt(d)
-		}
-		if version == 5 || d.bool() { // Lineage is present
-			d.varint() // Lineage.First
-			if parent := d.varint(); parent != index {
-				b.SetParent(parent)
+	if string(run) != s.run {
+		known := &sweeps.Provenance{}
+		if len(run) > 0 {
+			if known, err = s.store.readRun(tx, number, string(run)); err != nil {
+				return false, err
 			}
 		}
+		s.run, s.code, s.gpu = string(run), known.Code, known.Devices()
 	}
-	if version >= 9 {
-		skipToOrigin(d, checkpoints)
-		b.SetOrigin(sweeps.OriginKind(d.sizedBytes()))
-	} else {
-		b.SetOrigin(parseLegacyOrigin(string(why)).Kind)
+
+	b := &s.builder
+	b.BeginRow(index, id)
+	b.SetFields(state, worker, class, message, []byte(s.code), nil, attempt-returned, started, end)
+	b.SetOrigin(sweeps.OriginKind(origin))
+	b.SetGPU(s.gpu)
+	b.SetStanding(facts.Unranked, facts.Outcome.Cause)
+	if parent != index {
+		b.SetParent(parent)
 	}
-	code := ""
-	if hasRun {
-		code = s.code
-		b.SetGPU(s.gpu)
+	for i := range s.metrics {
+		if m := &s.metrics[i]; facts.Unranked.Show(&m.Summary) {
+			b.SetMetric(m.name, &m.Summary)
+		}
 	}
-	b.SetFields(state, worker, class, message, []byte(code), reused, attempt-returned, started, end)
-	return d.err
+	return true, b.SetParamsJSON(params)
 }
 
 // skipToOrigin skips the fields between the lineage and the origin.
@@ -387,19 +399,14 @@ func skipToOrigin(d *decoder, checkpoints int) {
 		d.time()       // Ended
 		skipOutcome(d)
 	}
-	d.varint() // Trained
-	for range checkpoints {
-		d.bool() // Tentative
-		d.bool() // Failed
-	}
-	d.sizedBytes() // Suggested
-	for range checkpoints {
-		d.byte() // flags
-	}
-	d.varint()     // FreshAfter
-	d.bool()       // Pruning.Audit
-	d.sizedBytes() // Pruning.Stop
-	d.varint()     // Pruning.Values
+	d.varint()                       // Trained
+	d.bytes(2 * uint64(checkpoints)) // Tentative, Failed
+	d.sizedBytes()                   // Suggested
+	d.bytes(uint64(checkpoints))     // flags
+	d.varint()                       // FreshAfter
+	d.bool()                         // formerly Pruning.Audit
+	d.sizedBytes()                   // Pruning.Stop
+	d.varint()                       // Pruning.Values
 }
 
 func skipPastAttempt(d *decoder) {

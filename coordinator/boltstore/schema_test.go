@@ -46,7 +46,7 @@ func makeOld(t *testing.T, dir string) {
 
 // asVersion4 converts the record of a trial that has none of the later fields, each of which then takes one byte.
 func asVersion4(record []byte) []byte {
-	const laterFields = 11
+	const laterFields = 12
 	return slices.Concat([]byte{4}, record[1:len(record)-laterFields])
 }
 

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"swath/sweeps"
-	"swath/sweeps/search"
 )
 
 // The time and the memory that a sweep file names become series of one value, so they work wherever a reported metric does. Only a complete
@@ -136,7 +135,7 @@ func (c *Curves) measureAttempt(ref sweeps.AttemptRef, out *sweeps.Outcome, ran 
 
 // isCompleteTraining reports whether a trial's attempt of this class has trained to its end. The rule plateau ends a training that has converged.
 func isCompleteTraining(t *sweeps.Trial, class sweeps.Class) bool {
-	return class == sweeps.ClassOK || (class == sweeps.ClassStopped && strings.HasPrefix(t.Pruning.Stop, search.PlateauReason))
+	return class == sweeps.ClassOK || (class == sweeps.ClassStopped && t.Pruning.Kind == sweeps.StopAtPlateau)
 }
 
 // measureEndedTrial is recordMeasurement for a trial that ended before an edit named the metrics.

@@ -2,8 +2,8 @@ package dispatch
 
 import "swath/sweeps"
 
-// Discard takes the results of finished trials out of their sweep: the trials are then cancelled and have no metrics. So
-// nothing that compares trials or learns from them needs to know of it. With Undo the results come back.
+// Discard takes the results of finished trials out of their sweep: the trials are then cancelled, so nothing compares them or learns from
+// them. With Undo the results come back.
 type Discard struct {
 	Sweep   *sweeps.Sweep // as in Remeasure
 	Undo    bool

@@ -2,7 +2,6 @@ package dispatch
 
 import (
 	"slices"
-	"strings"
 
 	"swath/sweeps"
 )
@@ -13,7 +12,7 @@ import (
 const timeLimitFix = "give the jobs more time, with the launcher's -- --time=LIMIT or else timeout in the sweep file, " +
 	"or let the script resume from checkpoints; then rerun the failed trials"
 
-// markWastedAllocation marks the outcome of an attempt that has wasted a whole allocation. Outlasted stays set only if the trial must fail.
+// markWastedAllocation sets the cause of an attempt that has wasted a whole allocation.
 // nextJobTime is the worker's [sweeps.LabelNextJobTime].
 func (p *Policy) markWastedAllocation(t *sweeps.Trial, out sweeps.Outcome, nextJobTime string) sweeps.Outcome {
 	if !out.Outlasted {
@@ -35,11 +34,12 @@ func (p *Policy) markWastedAllocation(t *sweeps.Trial, out sweeps.Outcome, nextJ
 		request.NextJobTime = nextJobTime
 		out.AddWarnings(request)
 	case wastedAllocationAfter(t, lastProgressAttempt):
-		out.Outlasted = true
-		out.Message = "it used two whole jobs without progress: " + out.Message
+		out.Cause = sweeps.CauseTooLong
+		out.Message = out.Cause.Message() + out.Message
 		out.Hint = sweeps.Hintf(sweeps.WarnRemark, "it cannot finish within the time limit of a job; hint: %s", timeLimitFix)
 	default:
-		out.Hint = sweeps.Hintf(sweeps.WarnTimeLimit, "it starts over, because %s, and fails if that happens again; hint: %s", out.Message, timeLimitFix)
+		out.Cause = sweeps.CauseJobLimit
+		out.Hint = sweeps.Hintf(sweeps.WarnTimeLimit, "it starts over, because %s, %s; hint: %s", out.Message, out.Cause.Message(), timeLimitFix)
 	}
 	return out
 }
@@ -48,11 +48,11 @@ func (p *Policy) markWastedAllocation(t *sweeps.Trial, out sweeps.Outcome, nextJ
 func wastedAllocationAfter(t *sweeps.Trial, attempt int) bool {
 	for _, a := range slices.Backward(t.Past) {
 		interrupted := a.Outcome.Class == sweeps.ClassPreempted || a.Outcome.Class == sweeps.ClassLost
-		wasRerun := a.Outcome.Hint.Kind == sweeps.WarnRemark // after it had failed above
+		wasRerun := a.Outcome.Has(sweeps.CauseTooLong) // after it had failed above
 		if a.Attempt <= attempt || !interrupted || wasRerun {
 			break
 		}
-		if a.Outcome.Hint.Kind == sweeps.WarnTimeLimit && !strings.Contains(a.Outcome.Hint.Text, sweeps.LongerJobsNotice) {
+		if a.Outcome.Has(sweeps.CauseJobLimit) {
 			return true
 		}
 	}

@@ -31,7 +31,7 @@ func (AddOutputs) event() {}
 type ModelsReviewed struct {
 	ReviewModels
 	Obstacle    string
-	Unranked    []sweeps.AttemptRef
+	Spoiled     []sweeps.AttemptRef
 	PauseReason string // empty if the sweep continues
 }
 
@@ -76,7 +76,7 @@ func (s *State) onModelsReviewed(now time.Time, e ModelsReviewed) {
 	if sw == nil {
 		return
 	}
-	sw.ModelWatch.Obstacle, sw.ModelWatch.Unranked = e.Obstacle, e.Unranked
+	sw.ModelWatch.Obstacle, sw.ModelWatch.Spoiled = e.Obstacle, e.Spoiled
 	if sw.modelQuestion == e.Question {
 		sw.ModelWatch.IsDue, sw.modelQuestion = false, 0
 	}

@@ -49,15 +49,15 @@ func (sw *sweep) needsWithMemoryFloor(t *sweeps.Trial) sweeps.Resources {
 // maxCrowdedRetries is how often a trial may run out of memory beside another program without using a retry.
 const maxCrowdedRetries = 2
 
-// excuseOOMOnCrowdedGPU reports whether another program is blamed for the failure. The outcome then says so, which counts such attempts.
-func excuseOOMOnCrowdedGPU(t *sweeps.Trial, out sweeps.Outcome) (_ sweeps.Outcome, excused bool) {
-	wasExcused := func(a sweeps.PastAttempt) bool { return a.Outcome.Hint.Kind == sweeps.WarnGPUCrowded }
-	excused = out.Crowded && out.Class == sweeps.ClassOOM && countFunc(t.Past, wasExcused) < maxCrowdedRetries
-	out.Crowded = false
-	if excused {
-		out.Hint = sweeps.Hintf(sweeps.WarnGPUCrowded, "another program held much of the GPU's memory, so this failure does not count as a retry")
+// excuseOOMOnCrowdedGPU decides whether another program is the cause of the failure.
+func excuseOOMOnCrowdedGPU(t *sweeps.Trial, out sweeps.Outcome) sweeps.Outcome {
+	wasExcused := func(a sweeps.PastAttempt) bool { return a.Outcome.Has(sweeps.CauseCrowdedGPU) }
+	if out.Crowded && out.Class == sweeps.ClassOOM && countFunc(t.Past, wasExcused) < maxCrowdedRetries {
+		out.Cause = sweeps.CauseCrowdedGPU
+		out.Hint = sweeps.Hint{Kind: sweeps.WarnGPUCrowded, Text: out.Cause.Message()}
 	}
-	return out, excused
+	out.Crowded = false
+	return out
 }
 
 // giveMoreMemory reports whether an attempt may have run out of memory, and the next one will have more.

@@ -17,12 +17,9 @@ const (
 	mightHaveWon // but it is not ranked, and cannot train again
 )
 
-// overtrainedMessage marks the outcome of such an attempt, unless its result counts.
-const overtrainedMessage = "got its checkpoint, and then seemed to train for the full length again"
-
 // judgeOvertraining lets a trial train again only once, because the repeat may be interrupted too.
 func (sw *sweep) judgeOvertraining(now time.Time, t *sweeps.Trial, out sweeps.Outcome) overtraining {
-	wasRepeated := slices.ContainsFunc(t.Past, func(a sweeps.PastAttempt) bool { return a.Outcome.Message == overtrainedMessage })
+	wasRepeated := slices.ContainsFunc(t.Past, func(a sweeps.PastAttempt) bool { return a.Outcome.Has(sweeps.CauseOvertrained) })
 	fitsTimeLimit := max(t.Duration(now), sw.longestTrial) < sw.timeLeft(now)
 	mayRun := sw.State != sweeps.SweepCancelling && !sw.startsNoNewTrials() && fitsTimeLimit
 	switch {
@@ -40,7 +37,8 @@ func (sw *sweep) judgeOvertraining(now time.Time, t *sweeps.Trial, out sweeps.Ou
 
 // discardOvertrainedResult takes the result of a trial that has just finished out of the ranking, as a user's rerun or discard does.
 func (s *State) discardOvertrainedResult(sw *sweep, t *sweeps.Trial, verdict overtraining) {
-	t.Outcome.Message, t.Metrics = overtrainedMessage, nil
+	t.Outcome.Cause, t.Outcome.Message = sweeps.CauseOvertrained, sweeps.CauseOvertrained.Message()
+	t.Unranked = sweeps.UnrankedOvertrained
 	warning := sweeps.Warning{
 		Kind:    sweeps.WarnOvertrained,
 		Problem: "is not ranked, because it loaded its checkpoint, and then trained for the full length again",

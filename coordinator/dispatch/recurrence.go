@@ -3,15 +3,14 @@ package dispatch
 import (
 	"bytes"
 	"slices"
-	"strings"
 	"time"
 
 	"swath/sweeps"
 )
 
 // An error may look transient, and yet depend on the configuration: PyTorch reports a batch that is too large for the shared memory as a full
-// disk. So evidence outranks the text. As soon as a later trial has finished, the crashed one runs again. If it fails again, its error gets
-// the [sweeps.RecurrenceNote], which makes it a bad result for the search.
+// disk. So evidence outranks the text. As soon as a later trial has finished, the crashed one runs again. If it fails again, it has
+// [sweeps.CauseRecurring], which makes it a bad result for the search.
 
 // errorDependsOnConfiguration reports whether an attempt's error only looks transient. That is shown by an earlier such crash of its configuration,
 // after which another trial has started and finished. Once an error has recurred in several configurations and passed in none, a first crash is enough.
@@ -59,7 +58,7 @@ func (sw *sweep) recordPassedErrors(t *sweeps.Trial) {
 			sw.Recovery.PassedErrors = append(slices.Clip(latest), sweeps.ErrorKind(a.Outcome.Message))
 			sw.lastError.message = ""
 			for i, c := range sw.crashes {
-				if c.trial.Outcome.HasRecurred() {
+				if c.trial.Outcome.Has(sweeps.CauseRecurring) {
 					sw.crashes[i].kind = sw.errorKindOf(c.trial.Outcome)
 				}
 			}
@@ -75,7 +74,7 @@ func (s *State) retestTransientCrashes(sw *sweep) {
 	}
 	for _, c := range slices.Backward(sw.crashes) {
 		t := c.trial
-		isUntested := c.kind == transientKind && !t.Outcome.HasRecurred() && !strings.Contains(t.Outcome.Message, retryNote)
+		isUntested := c.kind == transientKind && !t.Outcome.Has(sweeps.CauseRecurring) && !t.Outcome.NamesRetry
 		if t.State != sweeps.TrialFailed || !isUntested || !t.Ended.Before(sw.Recovery.LastGoodStart) {
 			continue
 		}

@@ -82,7 +82,7 @@ func TestAnotherCrashIsNoProofOfARecurrence(t *testing.T) {
 	t.Parallel()
 	l := newOneGPULab(t).failWhen("KeyError: 3", func(s Start) bool { return s.Ref.Index == 1 && s.Ref.Attempt == 1 })
 	l.failWhen(refusedError, func(s Start) bool { return s.Ref.Index == 1 && s.Ref.Attempt > 1 }).submit("s", "", 4, Policy{}).advance()
-	if trial := l.trial(1); trial.Attempt != 2 || trial.Outcome.HasRecurred() {
+	if trial := l.trial(1); trial.Attempt != 2 || trial.Outcome.Has(sweeps.CauseRecurring) {
 		t.Errorf("the trial has %+v after %d attempts", trial.Outcome, trial.Attempt)
 	}
 }

@@ -51,7 +51,7 @@ func (sw *sweep) countEnd(t *sweeps.Trial) {
 		ignoresNumbers := len(sw.policy.GridSizes) == 0 && t.Outcome.Class != sweeps.ClassDiverged
 		if kind := sw.errorKindOf(t.Outcome); kind == transientKind {
 			systemError = kind
-		} else if t.Outcome.HasRecurred() {
+		} else if t.Outcome.Has(sweeps.CauseRecurring) {
 			systemError, message = "", kind
 		} else if ignoresNumbers {
 			message = kind

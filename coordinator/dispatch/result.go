@@ -1,7 +1,6 @@
 package dispatch
 
 import (
-	"maps"
 	"math"
 	"slices"
 
@@ -30,12 +29,12 @@ func (s *State) finalizeTrialRecord(sw *sweep, t *sweeps.Trial) {
 	if p.DefineByRun {
 		t.ApplySuggestions(p.DeclaredParams)
 	}
-	objective, has := t.Metrics[p.Objective]
-	if !has || t.State != sweeps.TrialFinished {
+	if t.State != sweeps.TrialFinished {
 		return
 	}
-	if (p.DefineByRun && t.Outcome.Class == sweeps.ClassStopped) || t.WasBehindRunningTrial() {
-		withholdBestValues(t, p.Objective) // as in Optuna, such a trial is never the best
+	t.Unranked = t.UnrankedByStop(p.DefineByRun)
+	objective, has := t.Metrics[p.Objective]
+	if !has || t.Unranked != "" {
 		return
 	}
 	if wasCutShort := t.Outcome.Class == sweeps.ClassStopped || p.TrainTime > 0; wasCutShort && p.HasBuiltinTrainer {
@@ -50,15 +49,5 @@ func (s *State) finalizeTrialRecord(sw *sweep, t *sweeps.Trial) {
 			addToBestCheckpoints(sw.Sweep, *p, sweeps.KeptCheckpoint{Index: t.Index, Checkpoint: t.Checkpoints[0]})
 			s.markDirty(sw)
 		}
-	}
-}
-
-// withholdBestValues keeps a trial from being ranked by some metrics. It keeps their last values.
-func withholdBestValues(t *sweeps.Trial, metrics ...string) {
-	t.Metrics = maps.Clone(t.Metrics)
-	for _, name := range metrics {
-		values := t.Metrics[name]
-		values.Min, values.Max = math.NaN(), math.NaN()
-		t.Metrics[name] = values
 	}
 }

@@ -45,8 +45,11 @@ func TestSuggestionsReplaceTheProposalWhenTheTrialEnds(t *testing.T) {
 	if got := string(trial.Params.JSON()); got != `{"fold":1,"x":1.0}` {
 		t.Errorf("the ended trial has %s", got)
 	}
-	if loss := trial.Metrics["loss"]; loss.Last != 2 || !math.IsNaN(loss.Min) {
-		t.Errorf("a pruned trial has the summary %+v, want only a last value", loss)
+	if loss := trial.Shown().Metrics["loss"]; loss.Last != 2 || !math.IsNaN(loss.Min) {
+		t.Errorf("a pruned trial shows the summary %+v, want only a last value", loss)
+	}
+	if trial.Unranked != sweeps.UnrankedPruned || trial.Metrics["loss"].Min != 2 {
+		t.Errorf("a pruned trial has the standing %+v, and the values %+v", trial.Unranked, trial.Metrics)
 	}
 }
 

@@ -32,11 +32,11 @@ func TestFreeAttemptsAreLimited(t *testing.T) {
 
 func TestATrialThatResumesMayOutlastManyJobs(t *testing.T) {
 	t.Parallel()
-	wasted := sweeps.PastAttempt{Attempt: 1, Outcome: sweeps.Outcome{Class: sweeps.ClassPreempted, Hint: sweeps.Hint{Kind: sweeps.WarnTimeLimit}}}
+	wasted := sweeps.PastAttempt{Attempt: 1, Outcome: sweeps.Outcome{Class: sweeps.ClassPreempted, Cause: sweeps.CauseJobLimit}}
 	trial := &sweeps.Trial{Attempt: 2, Past: []sweeps.PastAttempt{wasted}, Checkpoints: []sweeps.Checkpoint{{Attempt: 2}}}
 	for _, startsOver := range []bool{false, true} {
 		p := Policy{ResumeDisabled: startsOver}
-		if out := p.markWastedAllocation(trial, sweeps.Outcome{Class: sweeps.ClassPreempted, Outlasted: true}, ""); out.Outlasted != startsOver {
+		if out := p.markWastedAllocation(trial, sweeps.Outcome{Class: sweeps.ClassPreempted, Outlasted: true}, ""); out.Has(sweeps.CauseTooLong) != startsOver {
 			t.Errorf("starts over: %v; outcome: %+v", startsOver, out)
 		}
 	}
@@ -49,7 +49,7 @@ func TestAJobCountsOnlyIfNoLongerOneFollows(t *testing.T) {
 		trial.Attempt++
 		out := new(Policy).markWastedAllocation(trial, sweeps.Outcome{Class: sweeps.ClassPreempted, Outlasted: true}, next)
 		announces := out.Resumption != nil && out.Resumption.Warnings[0].NextJobTime == next
-		if out.Outlasted != (i == 5) || announces != (next != "") {
+		if out.Has(sweeps.CauseTooLong) != (i == 5) || announces != (next != "") {
 			t.Errorf("job %d: %+v", i, out)
 		}
 		trial.Past = append(trial.Past, sweeps.PastAttempt{Attempt: trial.Attempt, Outcome: out})

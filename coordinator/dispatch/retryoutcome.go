@@ -3,7 +3,6 @@ package dispatch
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"swath/sweeps"
 )
@@ -18,15 +17,16 @@ func earlierCrashOf(t *sweeps.Trial) sweeps.PastAttempt {
 	return sweeps.PastAttempt{Attempt: t.Attempt, Outcome: t.Outcome} // the record has only the latest attempts
 }
 
-// retryNote is part of the message of a crash that its retry has not replaced.
-const retryNote = "; its retry "
-
-// describeRetriedCrash names the crashed attempt, because its log is no longer the trial's latest.
-func describeRetriedCrash(crash sweeps.PastAttempt, endOfRetry string) string {
-	if strings.Contains(crash.Outcome.Message, retryNote) {
-		return crash.Outcome.Message
+// nameRetriedCrash gives an outcome the error of the crash that was retried, with that attempt's number, because its log is no longer the
+// trial's latest.
+func nameRetriedCrash(out *sweeps.Outcome, crash sweeps.PastAttempt, endOfRetry string) {
+	out.Message, out.NamesRetry = crash.Outcome.Message, true
+	if !crash.Outcome.NamesRetry {
+		out.Message += fmt.Sprintf(" (in attempt %d; its retry %s)", crash.Attempt, endOfRetry)
 	}
-	return fmt.Sprintf("%s (in attempt %d%s%s)", crash.Outcome.Message, crash.Attempt, retryNote, endOfRetry)
+	if crash.Outcome.Has(sweeps.CauseRecurring) {
+		out.Cause = sweeps.CauseRecurring
+	}
 }
 
 // judgeRetry returns the outcome and the metrics that count for the attempt which a trial has just ended.
@@ -34,7 +34,8 @@ func (sw *sweep) judgeRetry(t *sweeps.Trial, out sweeps.Outcome, metrics map[str
 	earlier := earlierCrashOf(t)
 	keepCrash := func(endOfRetry string) {
 		out.Class, out.ExitCode, out.Hint = earlier.Outcome.Class, earlier.Outcome.ExitCode, earlier.Outcome.Hint
-		out.Message = describeRetriedCrash(earlier, endOfRetry)
+		out.Cause, out.LeftModel, out.OutputUnsent = earlier.Outcome.Cause, earlier.Outcome.LeftModel, earlier.Outcome.OutputUnsent
+		nameRetriedCrash(&out, earlier, endOfRetry)
 	}
 	hasOtherError := out.Class.UsesRetry() && !out.OK() && sw.errorKindOf(out) != sw.errorKindOf(earlier.Outcome)
 	isAutomatic := (t.Charged > 0 || sw.isRetriedCrash(t)) && earlier.Attempt == t.Attempt-1
@@ -44,7 +45,7 @@ func (sw *sweep) judgeRetry(t *sweeps.Trial, out sweeps.Outcome, metrics map[str
 		keepCrash("reported no result")
 		metrics = t.Metrics
 	case isAutomatic && hasOtherError && failedAtOnce: // the script may refuse to overwrite its directory
-		out.Message = describeRetriedCrash(earlier, "failed with: "+out.Describe())
+		nameRetriedCrash(&out, earlier, "failed with: "+out.Describe())
 	case !sw.isRetriedCrash(t): // the user has asked for this attempt, so its outcome counts
 		return out, metrics
 	case out.Class == sweeps.ClassStopped && sw.lacksResult(t, metrics):
@@ -53,7 +54,7 @@ func (sw *sweep) judgeRetry(t *sweeps.Trial, out sweeps.Outcome, metrics map[str
 	case out.OK() && resumedWithoutProgress(t, out, metrics): // the script may have skipped the step that fails
 		keepCrash("resumed from a checkpoint, and reported nothing new")
 	case hasOtherError && !sw.Outage.IsActive():
-		out.Message = describeRetriedCrash(earlier, "failed with: "+out.Describe())
+		nameRetriedCrash(&out, earlier, "failed with: "+out.Describe())
 	}
 	if len(metrics) == 0 && !out.Class.FinishesTrial() {
 		metrics = t.Metrics
@@ -124,7 +125,7 @@ func (sw *sweep) stateAfterCancel(t *sweeps.Trial) sweeps.TrialState {
 	if !t.Outcome.MayPass() {
 		earlier := earlierCrashOf(t)
 		t.Outcome = earlier.Outcome
-		t.Outcome.Message = describeRetriedCrash(earlier, "was cancelled")
+		nameRetriedCrash(&t.Outcome, earlier, "was cancelled")
 	}
 	t.Silent = false
 	sw.forgetCrash(t.Index)

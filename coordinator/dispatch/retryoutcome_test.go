@@ -69,19 +69,16 @@ func TestARetryWithoutAResultKeepsTheCrash(t *testing.T) {
 
 func TestAnInterruptedTrialGetsNoSecondChance(t *testing.T) {
 	t.Parallel()
-	for message, attempts := range map[string]int{
-		"killed by SIGTERM": 1,
-		"killed by SIGINT":  1,
-		"killed by SIGKILL (by the kernel's out-of-memory killer, or by kill -9)": 2,
-		"exit code 137":                  2,
-		"exit code 143":                  1,
-		"exit code 1: KeyboardInterrupt": 1,
-		"killed by SIGSEGV":              2,
-		"exit code 1: RuntimeError: the child was killed by SIGTERM": 2,
-	} {
-		l := newOneGPULab(t).failWhen(message, isAmong(1)).submit("s", "", 3, Policy{}).advance()
-		if got := l.trial(1).Attempt; got != attempts {
-			t.Errorf("%s: %d attempts, want %d", message, got, attempts)
+	for cause, attempts := range map[sweeps.Cause]int{sweeps.CauseInterrupt: 1, "": 2} {
+		l := newOneGPULab(t)
+		l.script = func(s Start) (time.Duration, sweeps.Outcome) {
+			if s.Ref.Index != 1 {
+				return time.Minute, sweeps.Outcome{Class: sweeps.ClassOK}
+			}
+			return time.Minute, sweeps.Outcome{Class: sweeps.ClassSignal, Cause: cause, Message: "killed by SIGTERM"}
+		}
+		if got := l.submit("s", "", 3, Policy{}).advance().trial(1).Attempt; got != attempts {
+			t.Errorf("with the cause %q: %d attempts, want %d", cause, got, attempts)
 		}
 	}
 }
@@ -95,7 +92,7 @@ func TestACrashThatLeftAModelGetsNoSecondChance(t *testing.T) {
 				return time.Minute, sweeps.Outcome{Class: sweeps.ClassOK}
 			}
 			out := exitWith(message)
-			out.Hint = sweeps.Hintf(sweeps.WarnLeftModel, "has left last.pt")
+			out.LeftModel = true
 			return time.Minute, out
 		}
 		l.submit("s", "", 5, Policy{}).advanceUntil(func(sw *sweeps.Sweep) bool { return sw.Failed > 0 })

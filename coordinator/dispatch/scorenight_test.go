@@ -348,7 +348,7 @@ func (n *night) advanceTo(next time.Duration) {
 		case a.ends <= n.now:
 			n.exit(a)
 		case a.isHung:
-			n.step(AttemptHung{Ref: a.Ref, Message: sweeps.SilenceMessage + "long"})
+			n.step(AttemptHung{Ref: a.Ref, Cause: sweeps.CauseSilence, Message: "it hangs"})
 		case a.prunedAt <= n.now:
 			const reason = "worse than the median"
 			a.prunedAt = forever

@@ -59,7 +59,8 @@ func TestSimulationCallsEveryMethod(t *testing.T) {
 		"CountTrialsOnWorkers", "CurrentUsage", "Explain", "ExplainNext", "HaltReason", "IsCurrentAttempt", "IsIdle", "IsQueued", "IsStarting",
 		"LostWorkers", "QuotaReasons", "RunTime", "StartedTrialCounts", "Workers", // by query
 		"Assign", "Check", "HasMoreWork", "NextWake", "RegisterName", "Restore", "RestoreCordons", "Step", "TakeChanges", "TakeEffects",
-		"RestoreUsage", // the simulation has no quotas of hours
+		"RestoreUsage",  // the simulation has no quotas of hours
+		"RecordCommand", // it changes only a record that no decision of the dispatcher reads
 	}
 	for method := range reflect.TypeFor[*State]().Methods() {
 		if !slices.Contains(called, method.Name) {

@@ -110,6 +110,13 @@ func randomTrial(r *rand.Rand, key sweeps.TrialKey) *sweeps.Trial {
 		tr.Pruning = sweeps.Pruning{Stop: "it fell behind", Values: 3}
 		tr.Origin.Kind = sweeps.OriginRepeated
 	}
+	if key.Index%5 == 1 {
+		tr.Outcome.Cause = sweeps.CauseRecurring
+		tr.Unranked = []sweeps.Unranked{"", sweeps.UnrankedSpoiled, sweeps.UnrankedPruned}[r.IntN(3)]
+		if tr.State == sweeps.TrialRunning {
+			tr.Unranked = ""
+		}
+	}
 	for _, name := range []string{"loss", "val/acc"} {
 		var sum sweeps.Summary
 		for step := range r.Int64N(4) {
@@ -144,6 +151,7 @@ func expectedCells(t *sweeps.Trial) map[string]any {
 	for name, text := range map[string]string{
 		columns.State: string(t.State), columns.Worker: worker, columns.Class: string(t.Outcome.Class), columns.Error: message,
 		columns.Code: t.CodeVersion(), columns.GPU: t.Run.Devices(), columns.ReusedFrom: t.ReusedFrom.String(), columns.Origin: t.Origin.Kind.Text(),
+		columns.Unranked: string(t.Unranked), columns.Cause: string(t.Outcome.Cause),
 	} {
 		if text != "" {
 			put(columns.Field, name, text)
@@ -162,7 +170,7 @@ func expectedCells(t *sweeps.Trial) map[string]any {
 			put(columns.Param, leaf.Path, leaf.Value)
 		}
 	}
-	for name, s := range t.Metrics {
+	for name, s := range t.Shown().Metrics {
 		if s.Count == 0 {
 			continue
 		}

@@ -158,7 +158,7 @@ func trialUpdates(source results.Source, all []*sweeps.Trial, now time.Time) (ma
 	updates := map[int64]trialUpdate{}
 	for row, t := range trials {
 		u := trialUpdate{Class: t.Outcome.Class, Start: t.Started.UnixNano(), Cells: map[string]any{}}
-		if summary, has := t.Metrics[source.File.Objective.Name]; has {
+		if summary, has := t.Shown().Metrics[source.File.Objective.Name]; has {
 			u.Step = &summary.LastStep
 		}
 		facts := map[string]*float64{results.OfKind: &u.Kind, results.OfEligible: &u.Eligible, results.OfConfiguration: &u.Configuration}

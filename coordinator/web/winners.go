@@ -148,7 +148,7 @@ func findModel(r *http.Request, c *coordinator.Coordinator) (m modelInfo, err er
 	switch {
 	case newerUnsent >= 0:
 		m.Note = "the last checkpoint is not uploaded: " + unsent[newerUnsent].Describe()
-	case t.Outcome.Hint.Kind == sweeps.WarnOutput:
+	case t.Outcome.OutputUnsent:
 		m.Note = "the last checkpoint is not uploaded: " + t.Outcome.Hint.Text
 	case m.Kept && t.State != sweeps.TrialFinished:
 		m.Note = fmt.Sprintf("this is not a final model, because trial %d is %s", t.Index, t.State)

@@ -64,7 +64,8 @@ func importMessages(in sweeps.ImportedSweep) iter.Seq[*pb.ImportSweepRequest] {
 			paramBytes += len(params)
 			fittingPoints := min(len(t.Points), maxImportPoints-points)
 			m.Trials = append(m.Trials, &pb.ImportedTrial{
-				ParamsJson: params, State: string(t.State), Stopped: t.Stopped, Error: t.Error, Attempts: int32(t.Attempts), Origin: string(t.Origin),
+				ParamsJson: params, State: string(t.State), Stopped: t.Stopped, Pruned: t.Pruned,
+				Error: t.Error, Attempts: int32(t.Attempts), Origin: string(t.Origin),
 				Started: timeToProto(t.Started), Ended: timeToProto(t.Ended), Points: ConvertAll(t.Points[:fittingPoints], PointToProto),
 			})
 			points += fittingPoints
@@ -101,7 +102,8 @@ func ImportedTrialsFromProto(trials []*pb.ImportedTrial) ([]sweeps.ImportedTrial
 			return nil, err
 		}
 		out[i] = sweeps.ImportedTrial{
-			Params: params, State: state, Stopped: t.GetStopped(), Error: t.GetError(), Attempts: int(t.GetAttempts()), Origin: sweeps.OriginKind(t.GetOrigin()),
+			Params: params, State: state, Stopped: t.GetStopped(), Pruned: t.GetPruned(),
+			Error: t.GetError(), Attempts: int(t.GetAttempts()), Origin: sweeps.OriginKind(t.GetOrigin()),
 			Started: timeFromProto(t.GetStarted()), Ended: timeFromProto(t.GetEnded()), Points: ConvertAll(t.GetPoints(), PointFromProto),
 		}
 	}

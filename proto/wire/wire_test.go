@@ -145,7 +145,7 @@ func TestMessagesRoundTrip(t *testing.T) {
 	}
 	shared := sharedstore.Copy{Store: "nfs", Namespace: sharedstore.Namespace{Home: "home", Term: 5}, File: sharedstore.File{Digest: "d", Serial: 6}, Size: 3}
 	toWorker := []CoordinatorMessage{
-		Welcome{time.Second, time.Minute, "home", sweeps.Generation{Term: 5, Address: "gpu1:7420"}}, Stop{Ref: ref}, Stop{ref, sweeps.ClassStopped, "hopeless", time.Second}, Forget{ref, 2}, Recall{ref}, RequestFileReport{}, RequestSharedReport{}, RequestChunk{ID: 1, Copy: shared, Offset: 2}, PointsAck{ref, 12}, LogAck{ref, Stdout, 13},
+		Welcome{time.Second, time.Minute, "home", sweeps.Generation{Term: 5, Address: "gpu1:7420"}}, Stop{Ref: ref}, Stop{ref, sweeps.ClassTimeout, sweeps.CauseSilence, "hopeless", time.Second}, Forget{ref, 2}, Recall{ref}, RequestFileReport{}, RequestSharedReport{}, RequestChunk{ID: 1, Copy: shared, Offset: 2}, PointsAck{ref, 12}, LogAck{ref, Stdout, 13},
 		Start{ref, "id", sweeps.Params{"a": int64(1), "b": "c"}, 1,
 			[]sweeps.GPUShare{{GPU: "GPU-a", Part: 1_000_000, Memory: 80 << 30}}, nil, nil, time.Hour, nil, 3, 3, true, time.Minute, true, false},
 		Start{ref, "id", sweeps.Params{}, 7, nil, &sweeps.Rendezvous{Rank: 1, Machines: 2, Address: "10.0.0.1", Port: 21000}, &sweeps.Checkpoint{Attempt: 1, Step: 2, Digest: "d", Size: 3, Value: 0.5, SavedAt: time.Unix(4, 5).UTC(), Shared: true, Final: true}, 0, &shared, 0, 0, false, 0, false, true},

@@ -105,7 +105,7 @@ func CompareTrials(names []string, trials []*sweeps.Trial, goals map[string]swee
 	for _, name := range slices.Sorted(maps.Keys(metrics)) {
 		number := func(of func(s sweeps.Summary) float64) func(t *sweeps.Trial) any {
 			return func(t *sweeps.Trial) any {
-				if s := t.Metrics[name]; s.Count > 0 {
+				if s := t.Shown().Metrics[name]; s.Count > 0 {
 					return of(s)
 				}
 				return nil

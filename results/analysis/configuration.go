@@ -118,11 +118,10 @@ func (p *partRanking) rankConfigurations(rows []results.Row) (list []*Configurat
 	seeds := map[string]int{}
 	stopped := map[*Configuration][]*results.Row{}
 	keys := make([]string, len(rows))
-	failedTransiently := newTransientFailureCheck()
 	for i := range rows {
 		keys[i] = p.roles.configurationKey(rows[i].Params)
 	}
-	redundant := p.findRedundantTrials(rows, keys, failedTransiently)
+	redundant := p.findRedundantTrials(rows, keys)
 	owners := make([]*Configuration, len(rows))
 	for i, key := range keys {
 		r := &rows[i]

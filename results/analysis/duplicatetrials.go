@@ -9,26 +9,15 @@ import (
 	"swath/sweeps"
 )
 
-// newTransientFailureCheck returns a function like [sweeps.Trial.FailedTransiently] for rows. It matches each error message only once.
-func newTransientFailureCheck() func(*results.Row) bool {
-	known := map[string]bool{}
-	return func(r *results.Row) bool {
-		if r.State != sweeps.TrialFailed || r.Class != sweeps.ClassExit {
-			return false
-		}
-		is, has := known[r.Error]
-		if !has {
-			is = (&sweeps.Trial{State: r.State, Outcome: sweeps.Outcome{Class: r.Class, Message: r.Error}}).FailedTransiently()
-			known[r.Error] = is
-		}
-		return is
-	}
+// failedTransiently is [sweeps.Trial.FailedTransiently] for a row.
+func failedTransiently(r *results.Row) bool {
+	return r.State == sweeps.TrialFailed && r.Outcome().IsTransient()
 }
 
 // findRedundantTrials returns the trials that another trial with identical parameters stands for, so that they do not look like seeds. Those are
 // transient failures, and exact copies of a result. If any identical trials disagree, the script is not deterministic, so equal results
 // are measurements of their own. keys has the configuration of each row.
-func (p *partRanking) findRedundantTrials(rows []results.Row, keys []string, transient func(*results.Row) bool) map[*results.Row]bool {
+func (p *partRanking) findRedundantTrials(rows []results.Row, keys []string) map[*results.Row]bool {
 	redundant := map[*results.Row]bool{}
 	var copies []*results.Row
 	deterministic := true
@@ -38,7 +27,7 @@ func (p *partRanking) findRedundantTrials(rows []results.Row, keys []string, tra
 		for _, r := range twins {
 			v, ok := p.resultOf(r)
 			switch {
-			case transient(r):
+			case failedTransiently(r):
 				redundant[r] = true
 			case !ok || r.IsStoppedEarly(): // no complete result to compare
 			case first == nil:

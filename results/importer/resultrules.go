@@ -55,6 +55,7 @@ func (t *table) exportedResults(columns []column, metric column) (found []export
 		r.last = last
 		if bestColumn >= 0 {
 			r.best, r.hasBest = asNumber(row[bestColumn])
+			r.hasBest = r.hasBest && !math.IsNaN(r.best) // that of an unranked trial says nothing about the rule
 		}
 		found = append(found, r)
 	}

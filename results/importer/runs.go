@@ -177,6 +177,10 @@ func (t *table) trialOfRow(columns []column, row int) (sweeps.ImportedTrial, out
 		case roleParam:
 			trial.Params[c.name] = cell
 		case roleMetric, roleBest:
+			if best, ok := asNumber(cell); ok && c.role == roleBest && math.IsNaN(best) {
+				trial.Pruned = true
+				continue
+			}
 			if curve := t.curve(row, c.unprefixedName); len(curve) > 0 {
 				if c.role == roleMetric {
 					for _, p := range curve {

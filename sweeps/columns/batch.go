@@ -40,7 +40,9 @@ const (
 	Code       = "code"
 	GPU        = "gpu" // see [sweeps.Provenance.Devices]
 	ReusedFrom = "reused_from"
-	Origin     = "origin" // see [sweeps.OriginKind.Text]
+	Origin     = "origin"   // see [sweeps.OriginKind.Text]
+	Unranked   = "unranked" // see [sweeps.Unranked]
+	Cause      = "cause"
 	Parent     = "parent" // the trial that this one continues, in a search that promotes
 	Tags       = "tags"   // with spaces between them; only Gather writes it
 	Note       = "note"   // only Gather writes it

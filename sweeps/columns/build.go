@@ -39,11 +39,13 @@ const (
 	fieldReused
 	fieldOrigin
 	fieldGPU
+	fieldUnranked
+	fieldCause
 	fieldTrial
 	fieldCount
 )
 
-var fieldNames = [fieldCount]string{Attempts, Started, Ended, Parent, State, Worker, Class, Error, Code, ReusedFrom, Origin, GPU, Trial}
+var fieldNames = [fieldCount]string{Attempts, Started, Ended, Parent, State, Worker, Class, Error, Code, ReusedFrom, Origin, GPU, Unranked, Cause, Trial}
 
 // Rows is how many trials were begun.
 func (b *Builder) Rows() int { return len(b.indices) }
@@ -84,9 +86,17 @@ func (b *Builder) SetOrigin(kind sweeps.OriginKind) {
 }
 
 // SetGPU names the devices of the current trial. It is empty for none.
-func (b *Builder) SetGPU(devices string) {
-	if devices != "" {
-		b.fields[fieldGPU].add(len(b.indices), []byte(devices))
+func (b *Builder) SetGPU(devices string) { b.setText(fieldGPU, devices) }
+
+// SetStanding says why the current trial is not ranked, and why its latest attempt ended. Both may be empty.
+func (b *Builder) SetStanding(unranked sweeps.Unranked, cause sweeps.Cause) {
+	b.setText(fieldUnranked, string(unranked))
+	b.setText(fieldCause, string(cause))
+}
+
+func (b *Builder) setText(field int, text string) {
+	if text != "" {
+		b.fields[field].add(len(b.indices), []byte(text))
 	}
 }
 
@@ -190,6 +200,7 @@ func (b *Builder) metricIndex(name string) int {
 
 // Add adds a trial's record.
 func (b *Builder) Add(t *sweeps.Trial) {
+	t = t.Shown()
 	b.BeginRow(t.Index, []byte(t.ID))
 	worker := cmp.Or(t.WorkerName, string(t.Worker))
 	message := t.Outcome.Message
@@ -203,6 +214,7 @@ func (b *Builder) Add(t *sweeps.Trial) {
 	}
 	b.SetOrigin(t.Origin.Kind)
 	b.SetGPU(t.Run.Devices())
+	b.SetStanding(t.Unranked, t.Outcome.Cause)
 	b.SetParams(t.Params)
 	for _, name := range slices.Sorted(maps.Keys(t.Metrics)) {
 		s := t.Metrics[name]

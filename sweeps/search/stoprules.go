@@ -19,6 +19,7 @@ type Rule interface {
 // Verdict says whether to stop a trial.
 type Verdict struct {
 	Stop   bool
+	Kind   sweeps.StopKind
 	format string
 	args   []any // of format; a cost is shown as the original value of the metric
 }
@@ -26,7 +27,11 @@ type Verdict struct {
 // cost is a value on the scale where smaller is better.
 type cost float64
 
-func stopVerdict(format string, args ...any) Verdict { return Verdict{true, format, args} }
+func stopVerdict(format string, args ...any) Verdict { return stopVerdictOfKind("", format, args...) }
+
+func stopVerdictOfKind(kind sweeps.StopKind, format string, args ...any) Verdict {
+	return Verdict{true, kind, format, args}
+}
 
 // Reason explains why the trial is stopped. It is empty if the trial continues.
 func (v Verdict) Reason(goal sweeps.Goal) string {
@@ -147,9 +152,6 @@ func (r Threshold) judge(p *Pruner, t *trialCurve) Verdict {
 	return stopVerdict("threshold: at %s, %.6g is worse than the threshold of %.6g", p.describePosition(t, p.position(t.latest)), cost(t.latest.value), cost(r.Limit))
 }
 
-// PlateauReason begins the reason of each trial that [Plateau] has stopped.
-const PlateauReason = "plateau: "
-
 // Plateau stops a trial that no longer improves.
 type Plateau struct {
 	Patience int     // values without improvement
@@ -164,5 +166,5 @@ func (r Plateau) judge(_ *Pruner, t *trialCurve) Verdict {
 	if since < r.Patience {
 		return Verdict{}
 	}
-	return stopVerdict(PlateauReason+"no improvement on %.6g for %d iterations", cost(t.lastImprovement.value), since)
+	return stopVerdictOfKind(sweeps.StopAtPlateau, "plateau: no improvement on %.6g for %d iterations", cost(t.lastImprovement.value), since)
 }

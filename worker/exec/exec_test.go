@@ -233,8 +233,8 @@ func TestStopEndsTheWholeGroup(t *testing.T) {
 			return err == nil
 		})
 	}
-	p.Stop(sweeps.ClassPreempted, "the worker is shutting down")
-	p.Stop(sweeps.ClassCancelled, "too late to decide")
+	p.Stop(sweeps.Outcome{Class: sweeps.ClassPreempted, Message: "the worker is shutting down"})
+	p.Stop(sweeps.Outcome{Class: sweeps.ClassCancelled, Message: "too late to decide"})
 	o, _ := p.Wait()
 	want := sweeps.Outcome{Class: sweeps.ClassPreempted, ExitCode: -1, Message: "the worker is shutting down"}
 	if diff := cmp.Diff(want, o); diff != "" {
@@ -267,7 +267,7 @@ func TestAStopThatComesAfterSomebodyElsesSIGTERMCounts(t *testing.T) {
 			t.Fatal(err)
 		}
 		testutil.WaitUntil(t, "its end", func() bool { return !running(p.Pid()) })
-		p.Stop(sweeps.ClassPreempted, "the worker was shut down")
+		p.Stop(sweeps.Outcome{Class: sweeps.ClassPreempted, Message: "the worker was shut down"})
 		if o, _ := p.Wait(); o.Class != sweeps.ClassPreempted || o.Message != "the worker was shut down" {
 			t.Errorf("ended %s: outcome %+v, want preempted by the worker's end", what, o)
 		}
@@ -283,7 +283,7 @@ func TestATrainerThatIgnoresTermIsKilledAfterTheGrace(t *testing.T) {
 	spec.Grace = 150 * time.Millisecond
 	p := start(t, spec)
 	testutil.WaitUntil(t, "its report", exists(exec.ReportFile(spec.AttemptDir)))
-	p.Stop(sweeps.ClassCancelled, "cancelled by ann")
+	p.Stop(sweeps.Outcome{Class: sweeps.ClassCancelled, Message: "cancelled by ann"})
 	o, _ := p.Wait()
 	if o.Class != sweeps.ClassCancelled || !strings.HasPrefix(o.Message, "cancelled by ann; ") || !strings.Contains(o.Message, "killed") {
 		t.Errorf("outcome %+v, want cancelled by ann, and killed", o)
@@ -332,7 +332,7 @@ func TestAShellDiesAtOnceButItsTrainerHasTheGrace(t *testing.T) {
 	spec := shell(t, `sh -c 'trap "sleep 0.3; echo saved > saved; exit" TERM; echo > ready; while :; do sleep 0.05; done' & wait`)
 	p := start(t, spec)
 	testutil.WaitUntil(t, "the trainer", exists(filepath.Join(spec.AttemptDir, "ready")))
-	p.Stop(sweeps.ClassPreempted, "x")
+	p.Stop(sweeps.Outcome{Class: sweeps.ClassPreempted, Message: "x"})
 	p.Wait()
 	if !exists(filepath.Join(spec.AttemptDir, "saved"))() {
 		t.Error("the trainer was ended before it had saved, with grace left")

@@ -42,6 +42,8 @@ func classifyFailedRun(outputs ...string) sweeps.Outcome {
 	if isOutOfMemory(c.text, false) {
 		out.Class = sweeps.ClassOOM
 		out.Device = IsGPUMemoryError(c.text)
+	} else if isKeyboardInterrupt(c.line) {
+		out.Cause = sweeps.CauseInterrupt
 	}
 	return out
 }

@@ -42,7 +42,7 @@ func TestOutOfMemoryWhileTheWorkerIsStopped(t *testing.T) {
 		if killed {
 			count("oom 1\noom_kill 999999999999\n")
 		}
-		p.Stop(sweeps.ClassPreempted, "the worker was shut down")
+		p.Stop(sweeps.Outcome{Class: sweeps.ClassPreempted, Message: "the worker was shut down"})
 		if err := syscall.Kill(-p.Pid(), syscall.SIGKILL); err != nil {
 			t.Fatal(err)
 		}

@@ -48,7 +48,7 @@ func TestProcessesThatLeftTheGroupAreEnded(t *testing.T) {
 			}
 			defer func() { _ = unix.Kill(pid, unix.SIGKILL) }() // mostly it is gone
 			if c.stop {
-				p.Stop(sweeps.ClassCancelled, "x")
+				p.Stop(sweeps.Outcome{Class: sweeps.ClassCancelled, Message: "x"})
 			}
 			if o, _ := p.Wait(); o.OK() == c.stop {
 				t.Errorf("outcome %+v", o)

@@ -73,9 +73,9 @@ func (p *Process) onTick() {
 	switch {
 	case !isOverdue:
 	case p.cmd.Finishes:
-		p.Stop(sweeps.ClassOK, "")
+		p.Stop(sweeps.Outcome{Class: sweeps.ClassOK})
 	default:
-		p.Stop(sweeps.ClassTimeout, fmt.Sprintf("stopped after its time limit of %s", p.cmd.Timeout))
+		p.Stop(sweeps.Outcome{Class: sweeps.ClassTimeout, Message: fmt.Sprintf("stopped after its time limit of %s", p.cmd.Timeout)})
 	}
 }
 

@@ -121,7 +121,7 @@ func TestWhatPackageExecSaysComesThrough(t *testing.T) {
 		t.Errorf("outcome %+v", o)
 	}
 	p = begin(t, c, "stopped", "sleep 1000")
-	p.Stop(sweeps.ClassPreempted, "because")
+	p.Stop(sweeps.Outcome{Class: sweeps.ClassPreempted, Message: "because"})
 	if o, _ := p.Wait(); o.Class != sweeps.ClassPreempted || o.Message != "because" {
 		t.Errorf("outcome %+v", o)
 	}
@@ -159,7 +159,7 @@ func TestTheNextAgentIsTold(t *testing.T) {
 	forgotten.Wait()
 	first.Forget("forgotten")
 	first.Forget("nobody")
-	stranger.Stop(sweeps.ClassCancelled, "") // which takes what is to be forgotten along
+	stranger.Stop(sweeps.Outcome{Class: sweeps.ClassCancelled}) // which takes what is to be forgotten along
 	stranger.Wait()
 	stranger = begin(t, first, "stranger 2", "sleep 1000")
 	first.Disconnect()

@@ -56,6 +56,7 @@ type Record struct {
 type stopRequest struct {
 	Key     string
 	Class   sweeps.Class
+	Cause   sweeps.Cause
 	Message string
 }
 

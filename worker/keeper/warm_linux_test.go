@@ -87,7 +87,7 @@ func TestWarmTrialsEndLikeOthers(t *testing.T) {
 	for _, what := range []string{"wait", "deaf", "stray"} {
 		p := start(c, what)
 		testutil.WaitUntil(t, "its output", func() bool { return strings.HasSuffix(printed(p), "ready\n") })
-		p.Stop(sweeps.ClassCancelled, "because")
+		p.Stop(sweeps.Outcome{Class: sweeps.ClassCancelled, Message: "because"})
 		if o, _ := p.Wait(); o.Class != sweeps.ClassCancelled || strings.Contains(o.Message, "was killed") != (what == "deaf") {
 			t.Errorf("%s: %+v", what, o)
 		}

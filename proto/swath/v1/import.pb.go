@@ -137,6 +137,7 @@ type ImportedTrial struct {
 	Points        []*Point               `protobuf:"bytes,7,rep,name=points,proto3" json:"points,omitempty"`      // of each metric in order of step
 	Attempts      int32                  `protobuf:"varint,8,opt,name=attempts,proto3" json:"attempts,omitempty"` // 0 if unknown; started and ended are those of the latest attempt
 	Origin        string                 `protobuf:"bytes,9,opt,name=origin,proto3" json:"origin,omitempty"`      // as in Trial; empty if it was planned, or if that is unknown
+	Pruned        bool                   `protobuf:"varint,10,opt,name=pruned,proto3" json:"pruned,omitempty"`    // with stopped: the trial must not be ranked
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -234,6 +235,13 @@ func (x *ImportedTrial) GetOrigin() string {
 	return ""
 }
 
+func (x *ImportedTrial) GetPruned() bool {
+	if x != nil {
+		return x.Pruned
+	}
+	return false
+}
+
 // ImportSweepResponse is the sweep as recorded.
 type ImportSweepResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -293,7 +301,7 @@ const file_swath_v1_import_proto_rawDesc = "" +
 	"\x06trials\x18\x05 \x03(\v2\x17.swath.v1.ImportedTrialR\x06trials\x12\x1f\n" +
 	"\vtrial_count\x18\a \x01(\x03R\n" +
 	"trialCount\x12-\n" +
-	"\bwarnings\x18\b \x03(\v2\x11.swath.v1.WarningR\bwarnings\"\xbb\x02\n" +
+	"\bwarnings\x18\b \x03(\v2\x11.swath.v1.WarningR\bwarnings\"\xd3\x02\n" +
 	"\rImportedTrial\x12\x1f\n" +
 	"\vparams_json\x18\x01 \x01(\fR\n" +
 	"paramsJson\x12\x14\n" +
@@ -304,7 +312,9 @@ const file_swath_v1_import_proto_rawDesc = "" +
 	"\x05ended\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\x05ended\x12'\n" +
 	"\x06points\x18\a \x03(\v2\x0f.swath.v1.PointR\x06points\x12\x1a\n" +
 	"\battempts\x18\b \x01(\x05R\battempts\x12\x16\n" +
-	"\x06origin\x18\t \x01(\tR\x06origin\"<\n" +
+	"\x06origin\x18\t \x01(\tR\x06origin\x12\x16\n" +
+	"\x06pruned\x18\n" +
+	" \x01(\bR\x06pruned\"<\n" +
 	"\x13ImportSweepResponse\x12%\n" +
 	"\x05sweep\x18\x01 \x01(\v2\x0f.swath.v1.SweepR\x05sweep2]\n" +
 	"\rImportService\x12L\n" +

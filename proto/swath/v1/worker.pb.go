@@ -1836,6 +1836,7 @@ type Stop struct {
 	// wait is how long the attempt may still end without a signal. It is set if the attempt has ended on another of its machines:
 	// how it fails here may then show the cause.
 	Wait          *durationpb.Duration `protobuf:"bytes,4,opt,name=wait,proto3" json:"wait,omitempty"`
+	Cause         string               `protobuf:"bytes,5,opt,name=cause,proto3" json:"cause,omitempty"` // of the outcome
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1896,6 +1897,13 @@ func (x *Stop) GetWait() *durationpb.Duration {
 		return x.Wait
 	}
 	return nil
+}
+
+func (x *Stop) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
 }
 
 // Recall asks the worker to give back an attempt that it has not started, because another
@@ -3104,12 +3112,13 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x04rank\x18\x01 \x01(\x05R\x04rank\x12\x1a\n" +
 	"\bmachines\x18\x02 \x01(\x05R\bmachines\x12\x18\n" +
 	"\aaddress\x18\x03 \x01(\tR\aaddress\x12\x12\n" +
-	"\x04port\x18\x04 \x01(\x05R\x04port\"\x8d\x01\n" +
+	"\x04port\x18\x04 \x01(\x05R\x04port\"\xa3\x01\n" +
 	"\x04Stop\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\tR\x05class\x12\x18\n" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12-\n" +
-	"\x04wait\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x04wait\"0\n" +
+	"\x04wait\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x04wait\x12\x14\n" +
+	"\x05cause\x18\x05 \x01(\tR\x05cause\"0\n" +
 	"\x06Recall\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\"2\n" +
 	"\bReturned\x12&\n" +
