@@ -242,7 +242,7 @@ func TestOrphansAreCollected(t *testing.T) {
 
 func TestQuotaEvictsTheLeastValuable(t *testing.T) {
 	bubble(t, func(w *world) {
-		w.quota = files.Quota{Total: 250}
+		w.quota.Total = 250
 		w.restart()
 		m := w.connect("a", 3)
 		w.submit("s", 3, "checkpoints: {keep_last: 1}")
@@ -285,7 +285,7 @@ func TestQuotaEvictsTheLeastValuable(t *testing.T) {
 // The quota bounds the uploads under way, and what is stored apart from resume points.
 func TestQuotaHoldsForUploadsAtOnce(t *testing.T) {
 	bubble(t, func(w *world) {
-		w.quota = files.Quota{Total: 1000}
+		w.quota.Total = 1000
 		w.restart()
 		m := w.connect("a", 8)
 		w.submit("s", 8, "")
@@ -334,7 +334,7 @@ func TestQuotaHoldsForUploadsAtOnce(t *testing.T) {
 func TestQuotaOfOneCheckpoint(t *testing.T) {
 	for seed := range 10 { // nothing depends on the order of a map
 		bubble(t, func(w *world) {
-			w.quota = files.Quota{Total: 150}
+			w.quota.Total = 150
 			w.restart()
 			m := w.connect("a", 1)
 			w.submit("s", 1, "checkpoints: {keep_last: 1, keep_best: 1}")
@@ -364,7 +364,7 @@ func TestQuotaOfOneCheckpoint(t *testing.T) {
 // Checkpoints never fill the disk that the store is on.
 func TestReserveOfTheDiskIsLeftAlone(t *testing.T) {
 	bubble(t, func(w *world) {
-		w.quota = files.Quota{Reserve: 1000}
+		w.quota.Reserve = 1000
 		w.files.Total, w.files.Free = 20_000, 1050
 		w.restart()
 		m := w.connect("a", 2)

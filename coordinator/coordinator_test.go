@@ -48,10 +48,14 @@ func newWorld(t *testing.T) *world {
 		logs:    &storetest.FaultLogs{LogStore: &storetest.MemLogs{}},
 		files:   &storetest.MemBlobs{},
 		left:    &storetest.MemArtifacts{},
+		quota:   files.Quota{Allowance: noOptionalFiles},
 	}
 	w.start(nil)
 	return w
 }
+
+// noOptionalFiles is an allowance that no file fits, so that a test sees which models are beaten.
+const noOptionalFiles = 1
 
 // start runs a coordinator over the stores, as after a restart.
 func (w *world) start(dormant func(*sweeps.Sweep) bool) {

@@ -208,7 +208,7 @@ func TestABeatenModelOnAWorkerIsUploadedIfItHasRoom(t *testing.T) {
 	for _, c := range []struct {
 		allowance    int64
 		reason, want string
-	}{{1 << 30, "", "upload"}, {0, "", "delete"}, {1 << 30, "the disk quota is full", "delete"}} {
+	}{{1 << 30, "", "upload"}, {0, "", "upload"}, {1, "", "delete"}, {1 << 30, "the disk quota is full", "delete"}} {
 		bubble(t, func(w *world) {
 			w.quota.Allowance = c.allowance
 			w.restart()

@@ -189,7 +189,7 @@ func TestBestModelsAreEvictedLastAndWithAWarning(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			bubble(t, func(w *world) {
-				w.quota = files.Quota{Total: 150, Default: c.isDefault}
+				w.quota.Total, w.quota.Default = 150, c.isDefault
 				w.files.Total, w.files.Free = 10_000, c.free
 				w.restart()
 				m := w.connect("a", 1)

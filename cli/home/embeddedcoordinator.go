@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"math"
 	"net"
 	"slices"
 	"time"
@@ -14,16 +13,12 @@ import (
 
 	"swath/coordinator"
 	"swath/coordinator/api"
-	"swath/coordinator/files"
 	"swath/proto/wire"
 	"swath/sweeps"
 )
 
 // OpenReadOnly returns a client that reads the home's files. The error is sweeps.ErrConflict if another process works on them.
 func OpenReadOnly(dir string) (*Client, error) { return openEmbedded(dir, false, nil) }
-
-// embeddedQuota is that of a coordinator which runs no trials. It adds no models, so it need not make room for any.
-var embeddedQuota = files.Quota{Allowance: math.MaxInt64}
 
 // openEmbedded serves the home's files to this process alone, over the usual protocol in memory. Without write the files are
 // only read. With write a coordinator runs in this process, which leaves all sweeps alone except those in sweepsToEnd. The
@@ -34,17 +29,11 @@ func openEmbedded(dir string, write bool, sweepsToEnd []string) (*Client, error)
 	if err != nil {
 		return nil, err
 	}
-	log := slog.New(slog.DiscardHandler)
-	cfg := coordinator.DefaultDispatch()
+	cfg := embeddedConfig(stores, dir, sweepsToEnd)
 	if write {
-		cfg.Lease = time.Millisecond
+		cfg.Dispatch.Lease = time.Millisecond
 	}
-	c := newCoordinator(stores, dir, "", coordinator.Config{
-		Dispatch: cfg, Log: log, Home: stores.Identity, SharedMount: readLine(sharedCheckpointsFile(dir)), Quota: embeddedQuota,
-		IsDormant: func(sw *sweeps.Sweep) bool {
-			return !slices.Contains(sweepsToEnd, sw.Name) && !slices.Contains(sweepsToEnd, string(sw.ID))
-		},
-	})
+	c := newCoordinator(stores, dir, "", cfg)
 	stop := func() {}
 	if write {
 		if stop, err = runEmbedded(c); err != nil {
@@ -52,7 +41,7 @@ func openEmbedded(dir string, write bool, sweepsToEnd []string) (*Client, error)
 		}
 	}
 	listener := bufconn.Listen(1 << 20)
-	server := api.NewServer(c, log, api.Options{})
+	server := api.NewServer(c, cfg.Log, api.Options{})
 	served := make(chan struct{})
 	go func() {
 		defer close(served)
@@ -72,6 +61,17 @@ func openEmbedded(dir string, write bool, sweepsToEnd []string) (*Client, error)
 		func() { server.Stop(); <-served },
 		func() { _ = cl.Close() },
 	}}, nil
+}
+
+// embeddedConfig configures a coordinator that runs no trials, and leaves all sweeps alone except those in sweepsToEnd. It adds no
+// models, so it has no quota.
+func embeddedConfig(s *stores, dir string, sweepsToEnd []string) coordinator.Config {
+	return coordinator.Config{
+		Dispatch: coordinator.DefaultDispatch(), Log: slog.New(slog.DiscardHandler), Home: s.Identity, SharedMount: readLine(sharedCheckpointsFile(dir)),
+		IsDormant: func(sw *sweeps.Sweep) bool {
+			return !slices.Contains(sweepsToEnd, sw.Name) && !slices.Contains(sweepsToEnd, string(sw.ID))
+		},
+	}
 }
 
 // runEmbedded runs a coordinator that no other process can reach, until stop is called.

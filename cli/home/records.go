@@ -3,13 +3,11 @@ package home
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"os"
 	"sync"
 	"time"
 
 	"swath/coordinator"
-	"swath/sweeps"
 )
 
 // Records gives a dashboard the records of a home without a coordinator. The files are open only during requests and
@@ -63,10 +61,7 @@ func (r *Records) OpenToChange(context.Context) (c *coordinator.Coordinator, rel
 		r.accessMu.Unlock()
 		return nil, nil, err
 	}
-	c = newCoordinator(stores, r.dir, "", coordinator.Config{
-		Dispatch: coordinator.DefaultDispatch(), Log: slog.New(slog.DiscardHandler), Home: stores.Identity, SharedMount: readLine(sharedCheckpointsFile(r.dir)),
-		IsDormant: func(*sweeps.Sweep) bool { return true }, Quota: embeddedQuota,
-	})
+	c = newCoordinator(stores, r.dir, "", embeddedConfig(stores, r.dir, nil))
 	stop, err := runEmbedded(c)
 	if err != nil {
 		defer r.accessMu.Unlock()

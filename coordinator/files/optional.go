@@ -2,6 +2,7 @@ package files
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -65,10 +66,11 @@ func (k *blobIndex) allowance() int64 {
 	if k.store == nil {
 		return 0
 	}
+	limit := cmp.Or(k.quota.Allowance, math.MaxInt64)
 	if free, disk := k.store.DiskSpace(); disk > 0 {
-		return min(k.quota.Allowance, free/allowanceShare)
+		return min(limit, free/allowanceShare)
 	}
-	return k.quota.Allowance
+	return limit
 }
 
 // optionalBlobs returns the optional files in the order of eviction. The caller holds mu.
