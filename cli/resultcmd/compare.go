@@ -262,7 +262,11 @@ func addDataVersions(list []*sweeps.SweepStatus, c *analysis.Comparison) {
 
 // addMetricComparison adds the metrics with a goal, and the pairs of trials that share parameters.
 func (a *commands) addMetricComparison(ctx context.Context, cl *home.Client, set *query.SweepSet, pairedParams, seeds []string, c *analysis.Comparison) error {
-	a.query.PrintHints(analysis.WhyNotComparable(c.Names, set.Files))
+	reasons := analysis.WhyNotComparable(c.Names, set.Files)
+	if i := slices.Index(reasons, analysis.DifferentConstraints); i >= 0 { // unlike the dashboard, this table then applies none
+		reasons[i] = results.ConstraintMismatchNote(set.Files...)
+	}
+	a.query.PrintHints(reasons)
 	goals := results.GoalsOf(set.Files...)
 	var agg []string
 	for _, name := range slices.Sorted(maps.Keys(goals)) {
