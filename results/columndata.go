@@ -116,8 +116,9 @@ func (d *Dataset) DataWith(params []string) ([]Data, error) {
 		add(OfTrial, f.name, f)
 	}
 	addBuiltin(d.Fields.annotationColumns())
+	names := slices.Concat(params, metrics)
 	for i := range out {
-		d.describeColumn(&out[i], slices.Concat(params, metrics))
+		d.describeColumn(&out[i], names)
 	}
 	facts, factsErr := d.trialFacts()
 	return append(out, facts...), cmp.Or(err, factsErr)

@@ -35,7 +35,7 @@ func (fs *Files) CanReplace(earlier, final string) bool {
 // eachFile calls do for each regular file of a checkpoint. Content that do leaves unread is skipped without reading it.
 func (fs *Files) eachFile(digest string, do func(name string, size int64, content io.Reader) error) error {
 	read, err := fs.OpenBlob(digest)
-	archive := tar.NewReader(io.NewSectionReader(blobReader(read), 0, math.MaxInt64))
+	archive := tar.NewReader(io.NewSectionReader(read, 0, math.MaxInt64))
 	for err == nil {
 		var h *tar.Header
 		if h, err = archive.Next(); errors.Is(err, io.EOF) {
@@ -50,10 +50,11 @@ func (fs *Files) eachFile(digest string, do func(name string, size int64, conten
 	return err
 }
 
-// blobReader makes an [io.ReaderAt] of the result of [Files.OpenBlob].
-type blobReader func(offset int64, limit int) ([]byte, error)
+// BlobReader returns up to limit bytes of a blob from the offset on; none at the end.
+type BlobReader func(offset int64, limit int) ([]byte, error)
 
-func (read blobReader) ReadAt(p []byte, offset int64) (n int, err error) {
+// ReadAt implements [io.ReaderAt].
+func (read BlobReader) ReadAt(p []byte, offset int64) (n int, err error) {
 	for n < len(p) && err == nil {
 		var b []byte
 		if b, err = read(offset+int64(n), len(p)-n); len(b) == 0 && err == nil {

@@ -21,11 +21,7 @@ func (s *Server) serveComparability(w http.ResponseWriter, r *http.Request, c *c
 	var names []string
 	var files []*spec.Spec
 	for name := range strings.SplitSeq(r.PathValue("sweep"), ",") {
-		sw, err := c.SweepRecord(sweeps.SweepID(name))
-		if err != nil {
-			return err
-		}
-		file, err := spec.ParseSweep(sw)
+		sw, file, err := readSweepAndFile(c, sweeps.SweepID(name))
 		if err != nil {
 			return err
 		}

@@ -56,7 +56,7 @@ func progressFingerprint(c *coordinator.Coordinator) (string, error) {
 	list, err := c.Sweeps()
 	sum := fnv.New64a()
 	for _, st := range list {
-		fmt.Fprintln(sum, st.ID, st.Name, st.State, st.Counts, st.Ended.UnixNano(), len(st.Versions), len(st.Reread))
+		fmt.Fprintln(sum, revisionOf(st.Sweep, nil))
 	}
 	return fmt.Sprintf("%x", sum.Sum64()), err
 }

@@ -8,6 +8,8 @@ import (
 	"io"
 	"net/http"
 	"time"
+
+	"swath/coordinator/files"
 )
 
 // heldBytes is how much of the end of a download is withheld until the checkpoint is verified. A shorter one fails with a message.
@@ -15,7 +17,7 @@ const heldBytes = 64 << 10
 
 // serveVerified sends a checkpoint, or the requested ranges of it. The response is completed only if the whole checkpoint has its digest,
 // so a range costs as much reading as the whole file. Otherwise it stays shorter than its Content-Length, which clients report.
-func serveVerified(w http.ResponseWriter, r *http.Request, read blobReader, size int64, digest string) error {
+func serveVerified(w http.ResponseWriter, r *http.Request, read files.BlobReader, size int64, digest string) error {
 	content := &hashingReader{from: read, hash: sha256.New()}
 	held := &heldResponse{ResponseWriter: w, status: http.StatusOK}
 	http.ServeContent(held, r, "", time.Time{}, io.NewSectionReader(content, 0, size))
@@ -98,21 +100,4 @@ func (h *heldResponse) sendHeldBytes(n int) error {
 	h.tail = h.tail[:copy(h.tail, h.tail[n:])]
 	h.broken = err != nil
 	return err
-}
-
-// blobReader is an [io.ReaderAt] for the function that [files.Files.OpenBlob] returns.
-type blobReader func(offset int64, limit int) ([]byte, error)
-
-func (read blobReader) ReadAt(p []byte, offset int64) (n int, err error) {
-	for n < len(p) {
-		data, err := read(offset+int64(n), len(p)-n)
-		if err != nil {
-			return n, err
-		}
-		if len(data) == 0 {
-			return n, io.EOF
-		}
-		n += copy(p[n:], data)
-	}
-	return n, nil
 }
