@@ -35,7 +35,8 @@ func RecordData(name string, listing *chunk.Directory, earlier []sweeps.SourceFi
 
 	entries := []sweeps.SourceFile{whole}
 	for _, f := range earlier {
-		if inData, isPart := pathInData(f, name, listing); isPart {
+		if f.IsFileIn(name) {
+			inData := pathInData(f, name, listing.File)
 			file := filepath.Join(listing.Root, filepath.FromSlash(inData))
 			info, now := stampOf(file)
 			f.Digest = string(currentDigest(file, inData, info, now, f))
@@ -60,8 +61,8 @@ func currentBaseline(listing *chunk.Directory, earlier string, hasEntry, knownAd
 func filesWithEntries(name string, listing *chunk.Directory, record []sweeps.SourceFile) map[string]bool {
 	hasEntry := map[string]bool{}
 	for _, f := range record {
-		if inData, isPart := pathInData(f, name, listing); isPart {
-			hasEntry[inData] = true
+		if f.IsFileIn(name) {
+			hasEntry[pathInData(f, name, listing.File)] = true
 		}
 	}
 	return hasEntry
@@ -76,11 +77,10 @@ func entryPath(name string, listing *chunk.Directory, inData string) string {
 	return "./" + name + "/" + inData
 }
 
-// pathInData reverses entryPath.
-func pathInData(f sweeps.SourceFile, name string, listing *chunk.Directory) (inData string, isPart bool) {
-	inData, _ = strings.CutPrefix(f.Path, "./"+name+"/")
-	if listing.File != "" {
-		inData = listing.File
+// pathInData reverses entryPath. fileName is the result if the data is a single file.
+func pathInData(f sweeps.SourceFile, name, fileName string) string {
+	if inData, isInDir := strings.CutPrefix(f.Path, "./"+name+"/"); isInDir {
+		return inData
 	}
-	return inData, f.IsFileIn(name)
+	return fileName
 }
