@@ -29,7 +29,6 @@ type PrintedCurve struct {
 	AtStartup bool
 	// BeforeObjective says that its only value precedes all values of the objective on its stream.
 	BeforeObjective bool
-	Counted         bool // as in [PrintedForm]
 	TooManyNames    bool // the output has more names than a survey finds
 }
 

@@ -110,11 +110,7 @@ func (at *attempt) appendResultFile(read exec.Position) (added bool, hint sweeps
 			"hint: %s", objective, file, at.privateCopyRemedy(run.Dir, []string{filepath.Join(run.Dir, file)}))
 	}
 
-	f, err := os.OpenFile(filepath.Join(at.dir, wire.Stdout), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
-	if err == nil {
-		_, err = f.WriteString(withFileHeading(file, text))
-		_ = f.Close() // the attempt's files need not survive the machine
-	}
+	err := fileio.Append(filepath.Join(at.dir, wire.Stdout), []byte(withFileHeading(file, text)))
 	if err != nil {
 		at.log.Warn("cannot append a result file to the output", "file", file, "err", err)
 	}

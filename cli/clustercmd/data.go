@@ -15,6 +15,7 @@ import (
 	"swath/cli/app"
 	"swath/cli/console"
 	"swath/internal/fileio"
+	"swath/internal/plural"
 	"swath/internal/retry"
 	"swath/trainer/data"
 	"swath/trainer/data/fetch"
@@ -73,7 +74,7 @@ func countOrDash(n int) string {
 	if n == 0 {
 		return "-"
 	}
-	return console.Thousands(int64(n))
+	return plural.Thousands(int64(n))
 }
 
 // dataFetchOptions are the flags of `swath data fetch`.

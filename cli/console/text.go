@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"swath/internal/bytesize"
+	"swath/internal/plural"
 	"swath/results/tabular"
 	"swath/sweeps"
 )
@@ -96,15 +97,6 @@ func FineDuration(d time.Duration) string {
 	return d.Round(unit).String()
 }
 
-// Thousands formats 1234567 as 1,234,567.
-func Thousands(n int64) string {
-	s := fmt.Sprint(n)
-	for i := len(s) - 3; i > 0 && s[i-1] != '-'; i -= 3 {
-		s = s[:i] + "," + s[i:]
-	}
-	return s
-}
-
 // Duration formats a duration compactly: 0.4s, 12s, 3m05s, 2h10m.
 func Duration(d time.Duration) string {
 	switch {
@@ -124,5 +116,5 @@ func TrialCount(n int64) string {
 	if n == 1 {
 		return "1 trial"
 	}
-	return Thousands(n) + " trials"
+	return plural.Thousands(n) + " trials"
 }

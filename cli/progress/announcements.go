@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"swath/cli/console"
+	"swath/internal/plural"
 	"swath/sweeps"
 )
 
@@ -70,7 +71,7 @@ func describeSource(s *sweeps.MetricSource) string {
 func MetricSourceNote(s *sweeps.MetricSource, best *sweeps.BestLine) string {
 	values := "1 value"
 	if s.Values != 1 {
-		values = console.Thousands(s.Values) + " values"
+		values = plural.Thousands(s.Values) + " values"
 	}
 	if best != nil && best.Rule != "" {
 		return fmt.Sprintf("%s is read from %q in trial %d (%s)", s.Metric, best.Line, best.Trial, best.Rule)

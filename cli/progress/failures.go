@@ -8,6 +8,7 @@ import (
 
 	"swath/cli/console"
 	"swath/cli/home"
+	"swath/internal/plural"
 	"swath/results"
 	"swath/sweeps"
 )
@@ -29,7 +30,7 @@ func FailureLines(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) 
 	rows := queryFailedRows(ctx, cl, st.ID, `state == "failed"`, time.Time{})
 	lines := results.FailureLines(results.Failures(rows, time.Time{}), queryWorkerFaults(ctx, cl, st.Sweep))
 	if len(rows) == maxFailedTrials && st.Counts.Failed > maxFailedTrials {
-		lines = append(lines, fmt.Sprintf("(of the first %s failed trials)", console.Thousands(maxFailedTrials)))
+		lines = append(lines, fmt.Sprintf("(of the first %s failed trials)", plural.Thousands(maxFailedTrials)))
 	}
 	return lines
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"swath/cli/app"
-	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/sweepfile"
+	"swath/internal/plural"
 	"swath/results/importer"
 	"swath/sweeps"
 )
@@ -139,7 +139,7 @@ func describeImport(f *importer.Sweep) string {
 	var states []string
 	for _, state := range []string{"finished", "stopped early", "failed", "cancelled"} {
 		if n := counts[state]; n > 0 {
-			states = append(states, fmt.Sprintf("%s %s", console.Thousands(int64(n)), state))
+			states = append(states, fmt.Sprintf("%s %s", plural.Thousands(int64(n)), state))
 		}
 	}
 	lines := []string{fmt.Sprintf("%s: %s", f.Name, strings.Join(states, ", "))}

@@ -241,7 +241,7 @@ func largeGridAdvice(f *sweepfile.File) string {
 		return ""
 	}
 	return fmt.Sprintf("note: this grid has %s configurations, and a search usually finds the best one in far fewer trials\n"+
-		"hint: set `method: bayes` and a `run_cap`, and keep the lists of values", console.Thousands(configurations))
+		"hint: set `method: bayes` and a `run_cap`, and keep the lists of values", plural.Thousands(configurations))
 }
 
 // reportUnlistedTrials describes the trials that were not listed.
@@ -258,11 +258,11 @@ func (a *commands) reportUnlistedTrials(f *sweepfile.File, listed int64) {
 	case knownInAdvance < f.Plan.Size() && !f.Count.Bounded:
 		a.Note("… and more, chosen from the results, until you stop the sweep or set `run_cap`")
 	case knownInAdvance < f.Plan.Size():
-		a.Note("… and %s more, chosen from the results", console.Thousands(more))
+		a.Note("… and %s more, chosen from the results", plural.Thousands(more))
 	case !f.Count.Bounded:
 		a.Note("… and more, until you stop the sweep or set `run_cap`")
 	case more > 0:
-		a.Note("… and %s more: --limit N lists them", console.Thousands(more))
+		a.Note("… and %s more: --limit N lists them", plural.Thousands(more))
 	case !f.Count.Exact && listed > 0:
 		a.Note("… and perhaps more: --limit N lists them")
 	}

@@ -1,7 +1,6 @@
 package sweepfile
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +9,7 @@ import (
 	"sync"
 
 	"swath/cli/console"
+	"swath/internal/plural"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 	"swath/trainer"
@@ -74,9 +74,7 @@ func inFileOrder(mistakes spec.FileErrors) error {
 	if len(mistakes) == 0 {
 		return nil
 	}
-	slices.SortStableFunc(mistakes, func(a, b *spec.FileError) int {
-		return cmp.Or(cmp.Compare(a.Line, b.Line), cmp.Compare(a.Column, b.Column))
-	})
+	spec.SortByPosition(mistakes)
 	return mistakes
 }
 
@@ -108,9 +106,9 @@ func (f *File) rejectionErrors(r rejectedTrials) spec.FileErrors {
 	case r.total == 1:
 		which = "in the sweep's only trial"
 	case r.count == r.total:
-		which = fmt.Sprintf("in trial %d; none of the %s%s trials can run", r.index, f.firstTrialsQualifier(), console.Thousands(r.total))
+		which = fmt.Sprintf("in trial %d; none of the %s%s trials can run", r.index, f.firstTrialsQualifier(), plural.Thousands(r.total))
 	case r.count > 1:
-		which = fmt.Sprintf("in trial %d; %s of the %s%s trials cannot run", r.index, console.Thousands(r.count), f.firstTrialsQualifier(), console.Thousands(r.total))
+		which = fmt.Sprintf("in trial %d; %s of the %s%s trials cannot run", r.index, plural.Thousands(r.count), f.firstTrialsQualifier(), plural.Thousands(r.total))
 	}
 	return f.withParameterPositions(r, which)
 }

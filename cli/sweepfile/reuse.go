@@ -13,6 +13,7 @@ import (
 
 	"swath/cli/console"
 	"swath/cli/home"
+	"swath/internal/plural"
 	"swath/sweeps"
 )
 
@@ -121,6 +122,6 @@ func (a *Loader) PrintReusePreview(ctx context.Context, f *File) error {
 	if checked < f.Count.Trials || !f.Count.Bounded {
 		which = "first trials"
 	}
-	a.Note("reuse: %s of the %s %s would reuse an existing result", console.Thousands(reusable), console.Thousands(checked), which)
+	a.Note("reuse: %s of the %s %s would reuse an existing result", plural.Thousands(reusable), plural.Thousands(checked), which)
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"swath/internal/fileio"
+	"swath/internal/splitmix"
 )
 
 const (
@@ -22,10 +23,8 @@ const (
 var gearHashTable = func() (table [256]uint64) {
 	x := uint64(1)
 	for i := range table {
-		x += 0x9e3779b97f4a7c15
-		z := (x ^ x>>30) * 0xbf58476d1ce4e5b9
-		z = (z ^ z>>27) * 0x94d049bb133111eb
-		table[i] = z ^ z>>31
+		x += splitmix.Gamma
+		table[i] = splitmix.Mix(x)
 	}
 	return table
 }()

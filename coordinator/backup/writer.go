@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 
 	"swath/internal/fileio"
@@ -51,8 +50,8 @@ func WriterOf(dir string) (w Writer) {
 // records.
 func (w Writer) Claim(dir string) error {
 	var current Writer
-	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
-		return nil //nolint:nilerr // the directory may be made, or mounted, later
+	if !fileio.IsDir(dir) {
+		return nil // the directory may be made, or mounted, later
 	}
 	if err := current.loadFrom(dir); err != nil {
 		return err

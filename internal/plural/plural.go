@@ -14,11 +14,13 @@ func Count[N int | int64](n N, noun string) string {
 	return fmt.Sprintf("%d %s", n, noun)
 }
 
-// List returns the first names, and counts the others.
-func List(names []string) string {
-	const maxNames = 6
-	text := strings.Join(names[:min(maxNames, len(names))], ", ")
-	if more := len(names) - maxNames; more > 0 {
+// List returns the first few names, and counts the others.
+func List(names []string) string { return ListFirst(names, 6) }
+
+// ListFirst returns the first n names, and counts the others: "a, b and 3 more".
+func ListFirst(names []string, n int) string {
+	text := strings.Join(names[:min(n, len(names))], ", ")
+	if more := len(names) - n; more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
 	return text
@@ -30,4 +32,13 @@ func JoinAtMost(items []string, limit int) string {
 		items = append(items[:limit-1:limit-1], fmt.Sprintf("%d more", len(items)-limit+1))
 	}
 	return strings.Join(items, ", ")
+}
+
+// Thousands formats 1234567 as 1,234,567.
+func Thousands[N int | int64](n N) string {
+	s := fmt.Sprint(n)
+	for i := len(s) - 3; i > 0 && s[i-1] != '-'; i -= 3 {
+		s = s[:i] + "," + s[i:]
+	}
+	return s
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"swath/internal/plural"
 	"swath/results"
 	"swath/results/analysis"
 	"swath/sweeps"
@@ -89,6 +90,6 @@ func (j *judge) describeMissingTrials() {
 		values = append(values, valueText(v))
 	}
 	if values != nil {
-		j.addSentence("The claim also covers values of %s that no trial has: %s", j.claim.Parameter, joinFirstFew(values))
+		j.addSentence("The claim also covers values of %s that no trial has: %s", j.claim.Parameter, plural.ListFirst(values, maxListed))
 	}
 }

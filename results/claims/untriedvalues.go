@@ -1,7 +1,6 @@
 package claims
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -114,11 +113,5 @@ func (u untriedValues) remainingParts() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(u)), func(part string) bool { return part == "" })
 }
 
-// joinFirstFew lists the first few items, and counts the others.
-func joinFirstFew(items []string) string {
-	const shown = 5
-	if len(items) <= shown {
-		return strings.Join(items, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(items[:shown], ", "), len(items)-shown)
-}
+// maxListed is how many cases or values a sentence lists.
+const maxListed = 5

@@ -73,7 +73,7 @@ func placeAmong(values []any, v any) int {
 func (d Data) hueOf(f *plot.Figure, names []string, values []any) int {
 	all := d.coloredValues(names)
 	hue := 1 + placeAmong(all, asOneValue(values))
-	f.Ordered = slices.ContainsFunc(all, func(v any) bool { _, is := asNumber(v); return is })
+	f.Ordered = slices.ContainsFunc(all, func(v any) bool { _, is := results.AsNumber(v); return is })
 	f.HueCount = max(f.HueCount, len(all), hue)
 	return hue
 }

@@ -267,17 +267,6 @@ func (d Data) distinctValues(name string) []any {
 
 func valueKey(v any) string { return string(sweeps.AppendNormalizedJSON(nil, v)) }
 
-func asNumber(v any) (float64, bool) {
-	switch v := v.(type) {
-	case int64:
-		return float64(v), true
-	case float64:
-		return v, true
-	default:
-		return math.NaN(), false
-	}
-}
-
 // maxDistinguishable is how many values of a parameter can be distinguished at a glance.
 const maxDistinguishable = 8
 
@@ -287,7 +276,7 @@ func (d Data) paramAxis(name string) (plot.Axis, func(v any) float64) {
 	axis := plot.Axis{Label: name, IntegerTicks: true, KeepsNonPositive: true}
 	var numbers []float64
 	for _, v := range values {
-		x, is := asNumber(v)
+		x, is := results.AsNumber(v)
 		if !is {
 			return categoricalAxis(name, values)
 		}
@@ -299,13 +288,13 @@ func (d Data) paramAxis(name string) (plot.Axis, func(v any) float64) {
 	if len(numbers) <= maxDistinguishable {
 		axis.Marks = numbers
 	}
-	return axis, func(v any) float64 { x, _ := asNumber(v); return x }
+	return axis, func(v any) float64 { x, _ := results.AsNumber(v); return x }
 }
 
 // NonNumericValueCount counts the values of a parameter that are not numbers.
 func (d Data) NonNumericValueCount(name string) (n int) {
 	for _, v := range d.distinctValues(name) {
-		if _, is := asNumber(v); !is {
+		if _, is := results.AsNumber(v); !is {
 			n++
 		}
 	}
@@ -355,7 +344,7 @@ func (d Data) hasLogScale(name string, numbers []float64) bool {
 // countNonPositive counts the first of a parameter's ascending values, which a logarithmic axis shows apart from the others.
 func countNonPositive(axis plot.Axis, values []any) (n int) {
 	for _, v := range values {
-		if x, _ := asNumber(v); axis.Log && x <= 0 {
+		if x, _ := results.AsNumber(v); axis.Log && x <= 0 {
 			n++
 		}
 	}

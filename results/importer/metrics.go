@@ -2,12 +2,12 @@ package importer
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
 
+	"swath/internal/plural"
 	"swath/internal/shell"
 	"swath/sweeps"
 )
@@ -73,10 +73,4 @@ func (t *table) objectiveForHint(columns []column) string {
 }
 
 // joinFirstNames joins the names of columns for a message. A table may have hundreds.
-func joinFirstNames(names []string) string {
-	const maxNames = 30
-	if len(names) > maxNames {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNames], ", "), len(names)-maxNames)
-	}
-	return strings.Join(names, ", ")
-}
+func joinFirstNames(names []string) string { return plural.ListFirst(names, 30) }

@@ -70,7 +70,7 @@ func databaseFileError(path string, source []byte) error {
 
 // readTable reads a table from a file or a directory; "-" is stdin. metrics are the columns that the user named with --metric.
 func readTable(path string, stdin io.Reader, limit limits, metrics ...string) (*table, error) {
-	if info, err := os.Stat(path); err == nil && info.IsDir() {
+	if fileio.IsDir(path) {
 		return fromDirectory(path)
 	}
 	if path != "-" {

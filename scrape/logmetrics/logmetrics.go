@@ -107,7 +107,6 @@ func Survey(rules []sweeps.MetricRule, open func(stream string) io.Reader, step 
 		curve.TooManyNames = c.TooManyNames
 		curve.MeanInputs = c.Source.MeanInputs()
 		curve.AtStartup, curve.BeforeObjective = c.Startup, c.ValuesAfter > 0
-		curve.Counted = len(points) > 0 && points[len(points)-1].Step != c.Source.Step
 		for i, at := range c.Places {
 			line := sweeps.PrintedLine{Point: points[i], Text: at.Line, Stream: "stderr", End: at.End}
 			if i < c.OnStdout {

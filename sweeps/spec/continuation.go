@@ -2,6 +2,7 @@ package spec
 
 import (
 	"errors"
+	"math"
 
 	"go.yaml.in/yaml/v3"
 
@@ -115,16 +116,8 @@ func (d *decoder) decodeContinue(s *Spec, n *yaml.Node) string {
 func isAscending(values []any) bool {
 	before := 0.0
 	for i, v := range values {
-		var x float64
-		switch v := v.(type) {
-		case int64:
-			x = float64(v)
-		case float64:
-			x = v
-		default:
-			return false
-		}
-		if i > 0 && x <= before {
+		x := asNumber(v)
+		if math.IsNaN(x) || (i > 0 && x <= before) {
 			return false
 		}
 		before = x

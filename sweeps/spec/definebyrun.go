@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"swath/internal/splitmix"
 	"swath/sweeps"
 	"swath/sweeps/search"
 )
@@ -207,7 +208,7 @@ func (p *Plan) inheritSuggestions(params sweeps.Params, from *sweeps.Trial, expl
 	if explore {
 		l := learnSpace(nil, observed)
 		point, _ := l.pointOf(observed[0], false)
-		maps.Copy(params, l.paramsAt(l.space.Perturb(point, splitMix64(p.spec.Seed), int(index))))
+		maps.Copy(params, l.paramsAt(l.space.Perturb(point, splitmix.Mix(p.spec.Seed), int(index))))
 	}
 }
 

@@ -138,7 +138,7 @@ func (m *derivedMetric) evaluator(params sweeps.Params) func([]sweeps.Point) (fl
 		}
 		switch v.(type) {
 		case int, float64:
-			return exprResultToFloat(v), nil
+			return asNumber(v), nil
 		}
 		return 0, cmp.Or(err, fmt.Errorf("it gives %s instead of a number", describeResult(v)))
 	}

@@ -129,7 +129,7 @@ func ClassifyEdit(sw *sweeps.Sweep, before, after *Spec, trials TrialScan) Chang
 	c.NewSweepReason = strings.Join(reasons, "; and in ")
 	hasEditOnlyKey := slices.ContainsFunc(c.Keys, func(key string) bool { return keyNamed(key).edit == editOnly })
 	c.ChangesOnlySearch = (c.ChangesSpace || c.ChangesObjective) && c.Errors == nil && !hasEditOnlyKey && after.hasOnlyConstantsOf(before)
-	sortByPosition(c.Errors)
+	SortByPosition(c.Errors)
 	return c
 }
 

@@ -61,8 +61,8 @@ func (l FileErrors) Unwrap() []error {
 	return out
 }
 
-// sortByPosition sorts mistakes by their place; mistakes at one place keep their order.
-func sortByPosition(l []*FileError) {
+// SortByPosition sorts mistakes by their place; mistakes at one place keep their order.
+func SortByPosition(l []*FileError) {
 	slices.SortStableFunc(l, func(a, b *FileError) int {
 		return cmp.Or(cmp.Compare(a.Line, b.Line), cmp.Compare(a.Column, b.Column))
 	})

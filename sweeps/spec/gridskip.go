@@ -137,7 +137,7 @@ func (p *param) valueInterval(from, to int64) interval {
 	}
 	s := interval{math.Inf(1), math.Inf(-1), p.kind == kindInt}
 	for _, v := range values {
-		f := exprResultToFloat(toExprValue(v, p.kind))
+		f := asNumber(toExprValue(v, p.kind))
 		if math.IsNaN(f) {
 			return unknownInterval
 		}

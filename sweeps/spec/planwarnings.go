@@ -21,7 +21,7 @@ func (p *Plan) Warnings() FileErrors {
 		list = append(list, p.includeWarning(item))
 	}
 	list = slices.DeleteFunc(list, func(w *FileError) bool { return w == nil })
-	sortByPosition(list)
+	SortByPosition(list)
 	return slices.CompactFunc(list, func(a, b *FileError) bool { return *a == *b }) // the members of a group share its when
 }
 

@@ -1,5 +1,9 @@
 package spec
 
+import (
+	"swath/internal/splitmix"
+)
+
 // Methods sobol and lhs draw as random does, but their draws cover the space more evenly. A draw is still a function
 // of its place: (seed, number of the draw, number of the try, parameter). If the constraints exclude a point, the
 // point with the same number of another sequence replaces it.
@@ -8,11 +12,11 @@ package spec
 func (p *Plan) unitSample(i int, draw int64, try int) float64 {
 	switch p.spec.Method {
 	case Sobol:
-		return sobolCoordinate(splitMix64(p.drawKeys[i]+uint64(try)), p.sobolDimensions[i], uint64(draw), splitMix64(p.spec.Seed^uint64(try)))
+		return sobolCoordinate(splitmix.Mix(p.drawKeys[i]+uint64(try)), p.sobolDimensions[i], uint64(draw), splitmix.Mix(p.spec.Seed^uint64(try)))
 	case LatinHypercube:
 		// There are as many layers as points. Each layer of each parameter has one point.
 		points := (p.size + p.repeat - 1) / p.repeat
-		layer := permute(draw, points, splitMix64(p.drawKeys[i]+uint64(try))|1)
+		layer := permute(draw, points, splitmix.Mix(p.drawKeys[i]+uint64(try))|1)
 		return (float64(layer) + uniform01(p.drawKeys[i], draw, try)) / float64(points)
 	}
 	return uniform01(p.drawKeys[i], draw, try)
@@ -28,7 +32,7 @@ func (p *Plan) unitSample(i int, draw int64, try int) float64 {
 func sobolCoordinate(key uint64, dimension int, number, order uint64) float64 {
 	n := uint32(number)
 	if again := dimension / len(sobolDirections); again > 0 {
-		n = owenScramble(n, splitMix64(order+uint64(again)))
+		n = owenScramble(n, splitmix.Mix(order+uint64(again)))
 	}
 	x := uint32(0)
 	for _, v := range sobolDirections[dimension%len(sobolDirections)] {
@@ -37,7 +41,7 @@ func sobolCoordinate(key uint64, dimension int, number, order uint64) float64 {
 		}
 		n >>= 1
 	}
-	key = splitMix64(key + number>>32) // after 2^32 points the sequence begins again, with other scrambling
+	key = splitmix.Mix(key + number>>32) // after 2^32 points the sequence begins again, with other scrambling
 	return (float64(owenScramble(x, key)) + uniform01(key, int64(number), 0)) / (1 << 32)
 }
 
@@ -46,7 +50,7 @@ func owenScramble(x uint32, key uint64) uint32 {
 	flips := uint32(0)
 	for digit := range 32 {
 		before := uint64(x)>>(32-digit) | 1<<digit // the digits, and how many they are
-		flips = flips<<1 | uint32(splitMix64(key^before*gamma)>>63)
+		flips = flips<<1 | uint32(splitmix.Mix(key^before*gamma)>>63)
 	}
 	return x ^ flips
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"swath/internal/splitmix"
 )
 
 // Without scrambling the coordinates are those of Joe and Kuo's published points.
@@ -36,7 +38,7 @@ func TestSobolIsEven(t *testing.T) {
 		for _, d := range []int{0, 1, 7, 63, 64, 130} {
 			cells := make([]int, 256)
 			for n := range uint64(256) {
-				cells[int(256*sobolCoordinate(splitMix64(seed+uint64(d)*gamma), d, 512+n, seed))]++
+				cells[int(256*sobolCoordinate(splitmix.Mix(seed+uint64(d)*gamma), d, 512+n, seed))]++
 			}
 			if slices.Min(cells) != 1 {
 				t.Errorf("seed %d: 256 points leave parts of dimension %d empty", seed, d)

@@ -1,6 +1,10 @@
 package spec
 
-import "hash/fnv"
+import (
+	"hash/fnv"
+
+	"swath/internal/splitmix"
+)
 
 // The random method has no stream of random numbers. Each number is a hash of its place:
 // (the sweep's seed, the number of the draw, the number of the try, the parameter's
@@ -17,13 +21,7 @@ import "hash/fnv"
 // and u = (⌊h / 2^11⌋ + ½) / 2^53, which lies strictly between 0 and 1, goes into the
 // distribution's quantile function. Changing any of this changes every random sweep.
 
-const gamma = 0x9e3779b97f4a7c15
-
-func splitMix64(z uint64) uint64 {
-	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
-	z = (z ^ z>>27) * 0x94d049bb133111eb
-	return z ^ z>>31
-}
+const gamma = splitmix.Gamma
 
 // drawKey hashes a parameter's path and the seed. This part of the key is the same for all draws.
 func drawKey(seed uint64, path []string) uint64 {
@@ -33,12 +31,12 @@ func drawKey(seed uint64, path []string) uint64 {
 		_, _ = f.Write([]byte(name))
 		_, _ = f.Write([]byte{0})
 	}
-	return splitMix64(splitMix64(seed+gamma) ^ f.Sum64())
+	return splitmix.Mix(splitmix.Mix(seed+gamma) ^ f.Sum64())
 }
 
 // uniform01 is the random number of a draw and a try, strictly between 0 and 1.
 func uniform01(key uint64, draw int64, try int) float64 {
-	h := splitMix64(key + gamma*(uint64(draw)+1))
-	h = splitMix64(h + gamma*(uint64(try)+1))
+	h := splitmix.Mix(key + gamma*(uint64(draw)+1))
+	h = splitmix.Mix(h + gamma*(uint64(try)+1))
 	return (float64(h>>11) + 0.5) / (1 << 53)
 }

@@ -15,6 +15,7 @@ import (
 
 	"swath/internal/bytesize"
 	"swath/internal/lazyregexp"
+	"swath/internal/splitmix"
 	"swath/sweeps"
 )
 
@@ -159,7 +160,7 @@ func (r *resourceExpr) compute(params sweeps.Params, needs *sweeps.Resources) er
 // storeResult validates a result of the expression, and stores it in needs.
 func (r *resourceExpr) storeResult(result any, needs *sweeps.Resources) error {
 	isMemory := r.key == "memory" || r.key == "gpu_memory"
-	amount := exprResultToFloat(result)
+	amount := asNumber(result)
 	if text, isText := result.(string); isText && isMemory {
 		size, err := bytesize.Parse(text)
 		if err != nil {
@@ -236,7 +237,7 @@ func (p *Plan) sampleTrials(yield func(sweeps.PlannedTrial) bool) {
 	next := int64(0)
 	for try := range tries {
 		if atRandom {
-			next = int64(splitMix64(uint64(try)) % uint64(p.Size()))
+			next = int64(splitmix.Mix(uint64(try)) % uint64(p.Size()))
 		}
 		i := p.NextCandidateIndex(next)
 		if i >= p.Size() && !atRandom {

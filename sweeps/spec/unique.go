@@ -4,6 +4,7 @@ import (
 	"math"
 	"math/bits"
 
+	"swath/internal/splitmix"
 	"swath/sweeps"
 )
 
@@ -36,7 +37,7 @@ func permute(number, count int64, key uint64) int64 {
 	for {
 		left, right := x>>half, x&mask
 		for round := range uint64(4) {
-			left, right = right, left^splitMix64(key+gamma*(right+round<<half))&mask
+			left, right = right, left^splitmix.Mix(key+gamma*(right+round<<half))&mask
 		}
 		x = left<<half | right
 		if x < uint64(count) {

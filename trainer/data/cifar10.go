@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"swath/internal/fileio"
+	"swath/internal/plural"
 )
 
 // CIFAR10Archive is the file name under which the authors publish the binary version of CIFAR-10.
@@ -143,7 +144,7 @@ func (c cifarReader) readArchive(ctx context.Context, name string, d *Dataset) e
 	broken := func(err error) error {
 		size := "?"
 		if info, statErr := f.Stat(); statErr == nil {
-			size = formatCount(info.Size())
+			size = plural.Thousands(info.Size())
 		}
 		return fmt.Errorf("read cifar10: %s (%s bytes) is truncated or damaged: %w; hint: remove it and run `swath data fetch cifar10`", name, size, err)
 	}
@@ -186,7 +187,7 @@ func (c cifarReader) readRecords(ctx context.Context, r io.Reader, name string, 
 	if want := int64(c.records * cifarRecord); size != want {
 		return fmt.Errorf("read cifar10: %s has %s bytes, want %s (%s records of %s): it is truncated or not CIFAR-10's binary version; "+
 			"hint: remove it and run `swath data fetch cifar10`",
-			name, formatCount(size), formatCount(want), formatCount(int64(c.records)), formatCount(cifarRecord))
+			name, plural.Thousands(size), plural.Thousands(want), plural.Thousands(c.records), plural.Thousands(cifarRecord))
 	}
 	split, first := c.splitAndOffset(d, file)
 	buf := make([]byte, min(100, c.records)*cifarRecord)
@@ -196,11 +197,11 @@ func (c cifarReader) readRecords(ctx context.Context, r io.Reader, name string, 
 		}
 		part := buf[:min(len(buf), (c.records-done)*cifarRecord)]
 		if n, err := io.ReadFull(r, part); err != nil {
-			return fmt.Errorf("read cifar10: %s ends after %s of %s bytes: %w; it is truncated or damaged; hint: remove it and run `swath data fetch cifar10`", name, formatCount(int64(done*cifarRecord+n)), formatCount(size), toUnexpectedEOF(err))
+			return fmt.Errorf("read cifar10: %s ends after %s of %s bytes: %w; it is truncated or damaged; hint: remove it and run `swath data fetch cifar10`", name, plural.Thousands(int64(done*cifarRecord+n)), plural.Thousands(size), toUnexpectedEOF(err))
 		}
 		for ; len(part) > 0; part = part[cifarRecord:] {
 			if part[0] >= 10 {
-				return fmt.Errorf("read cifar10: %s: record %s has label %d, want 0 to 9: the file is damaged or not CIFAR-10's binary version", name, formatCount(int64(done)), part[0])
+				return fmt.Errorf("read cifar10: %s: record %s has label %d, want 0 to 9: the file is damaged or not CIFAR-10's binary version", name, plural.Thousands(int64(done)), part[0])
 			}
 			split.Labels[first+done] = int(part[0])
 			copy(split.Images[(first+done)*cifarImage:], part[1:cifarRecord])

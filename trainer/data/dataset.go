@@ -1,6 +1,10 @@
 package data
 
-import "fmt"
+import (
+	"fmt"
+
+	"swath/internal/plural"
+)
 
 // Dataset is an image-classification set held in memory.
 //
@@ -117,7 +121,7 @@ const memoryLimit = 32 << 30
 // checkMemory returns an error for a set that does not fit into memory.
 func checkMemory(name string, images, channels, size int) *RequestError {
 	if need := float64(images) * float64(channels) * float64(size) * float64(size); need > memoryLimit {
-		return &RequestError{Option: "Size", Reason: fmt.Sprintf("%s: %s images of %dx%d would take %.0f GiB of memory (use fewer or smaller images)", name, formatCount(int64(images)), size, size, need/(1<<30))}
+		return &RequestError{Option: "Size", Reason: fmt.Sprintf("%s: %s images of %dx%d would take %.0f GiB of memory (use fewer or smaller images)", name, plural.Thousands(int64(images)), size, size, need/(1<<30))}
 	}
 	return nil
 }

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"swath/internal/plural"
 )
 
 // MissingError says that the files of a dataset were not found.
@@ -64,7 +66,7 @@ func tooFewImagesError(set string, k splitName, class string, asked, have int) *
 	if class != "" {
 		class = " of class " + class
 	}
-	e.Reason = fmt.Sprintf("%s has %s %s images%s, not %s (use at most %s, or 0 for all)", set, formatCount(int64(have)), k, class, formatCount(int64(asked)), formatCount(int64(have)))
+	e.Reason = fmt.Sprintf("%s has %s %s images%s, not %s (use at most %s, or 0 for all)", set, plural.Thousands(have), k, class, plural.Thousands(int64(asked)), plural.Thousands(have))
 	return e
 }
 
@@ -84,7 +86,7 @@ func unknownClassError(set string, classes []string, class string) *RequestError
 func JoinFirstFew(items []string) string {
 	const few = 5
 	if len(items) > few {
-		items = append(slices.Clone(items[:few]), formatCount(int64(len(items)-few))+" more")
+		items = append(slices.Clone(items[:few]), plural.Thousands(len(items)-few)+" more")
 	}
 	return joinList(items, "and")
 }

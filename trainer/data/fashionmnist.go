@@ -11,6 +11,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"swath/internal/plural"
 )
 
 // FashionMNISTDir is the directory below the data directory that holds Fashion-MNIST. The files may also lie in
@@ -48,7 +50,7 @@ func openFashionMNIST(ctx context.Context, dir string, _ Options) (*Dataset, err
 	for i, s := range []*Split{&d.Train, &d.Test} {
 		images, labels := arrays[2*i], arrays[2*i+1]
 		if images.dims[0] != labels.dims[0] {
-			return nil, fmt.Errorf("read fashion-mnist: %s has %s images, %s has %s labels", paths[2*i], formatCount(int64(images.dims[0])), paths[2*i+1], formatCount(int64(labels.dims[0])))
+			return nil, fmt.Errorf("read fashion-mnist: %s has %s images, %s has %s labels", paths[2*i], plural.Thousands(int64(images.dims[0])), paths[2*i+1], plural.Thousands(int64(labels.dims[0])))
 		}
 		if images.dims[1] != d.Height || images.dims[2] != d.Width {
 			return nil, fmt.Errorf("read fashion-mnist: %s has images of %dx%d, %s of %dx%d", paths[2*i], images.dims[1], images.dims[2], paths[0], d.Height, d.Width)

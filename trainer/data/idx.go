@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+
+	"swath/internal/plural"
 )
 
 // idxArray is the contents of an idx file of bytes: an array in row-major order.
@@ -45,7 +47,7 @@ func readIDX(r io.Reader, dims int) (idxArray, error) {
 		}
 		v := binary.BigEndian.Uint32(dim[:])
 		if v == 0 || int64(v) > idxMax/want {
-			return idxArray{}, fmt.Errorf("dimension %d is %s, which makes the array empty or too large", i+1, formatCount(int64(v)))
+			return idxArray{}, fmt.Errorf("dimension %d is %s, which makes the array empty or too large", i+1, plural.Thousands(int64(v)))
 		}
 		a.dims[i] = int(v)
 		want *= int64(v)
@@ -56,9 +58,9 @@ func readIDX(r io.Reader, dims int) (idxArray, error) {
 	}
 	switch got := int64(len(a.data)); {
 	case got < want:
-		return idxArray{}, fmt.Errorf("it holds %s bytes of data, but its header specifies %s: it is truncated", formatCount(got), formatCount(want))
+		return idxArray{}, fmt.Errorf("it holds %s bytes of data, but its header specifies %s: it is truncated", plural.Thousands(got), plural.Thousands(want))
 	case got > want:
-		return idxArray{}, fmt.Errorf("it holds more than the %s bytes of data that its header specifies", formatCount(want))
+		return idxArray{}, fmt.Errorf("it holds more than the %s bytes of data that its header specifies", plural.Thousands(want))
 	}
 	return a, nil
 }

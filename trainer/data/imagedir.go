@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"os"
 	"slices"
+
+	"swath/internal/plural"
 )
 
 const (
@@ -105,7 +107,7 @@ func (f *imageDir) noteUnreadableImages(ctx context.Context) error {
 		}
 	}
 	if count > few {
-		f.notes = append(f.notes, fmt.Sprintf("%s more images cannot be read either", formatCount(int64(count-few))))
+		f.notes = append(f.notes, fmt.Sprintf("%s more images cannot be read either", plural.Thousands(count-few)))
 	}
 	return nil
 }

@@ -18,6 +18,8 @@ import (
 	_ "golang.org/x/image/bmp"  // registers the format
 	_ "golang.org/x/image/tiff" // registers the format
 	_ "golang.org/x/image/webp" // registers the format
+
+	"swath/internal/plural"
 )
 
 const maxImagePixels = 1 << 27 // an image with more pixels is rejected before it is decoded
@@ -122,7 +124,7 @@ func checkImageHeader(f io.ReadSeeker, name string) error {
 		return fmt.Errorf("%s is not a readable image: %w", name, toUnexpectedEOF(err))
 	}
 	if config.Width <= 0 || config.Height <= 0 || config.Width > maxImagePixels/config.Height {
-		return fmt.Errorf("%s has an unsupported size of %dx%d pixels (at most %s in total)", name, config.Width, config.Height, formatCount(maxImagePixels))
+		return fmt.Errorf("%s has an unsupported size of %dx%d pixels (at most %s in total)", name, config.Width, config.Height, plural.Thousands(maxImagePixels))
 	}
 	return nil
 }

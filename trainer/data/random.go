@@ -1,6 +1,10 @@
 package data
 
-import "math/bits"
+import (
+	"math/bits"
+
+	"swath/internal/splitmix"
+)
 
 // randomStream is a counter-based random generator (SplitMix64): value k of a stream is a pure function of key and k. It
 // does not use math/rand, because golden files and resumed runs need the same numbers from every later Go release
@@ -12,7 +16,7 @@ type randomStream struct{ key, counter uint64 }
 func newRandomStream(parts ...uint64) *randomStream {
 	key := uint64(len(parts))
 	for _, p := range parts {
-		key = splitMix64(key ^ splitMix64(p+goldenGamma))
+		key = splitmix.Mix(key ^ splitmix.Mix(p+splitmix.Gamma))
 	}
 	return &randomStream{key: key}
 }
@@ -24,18 +28,9 @@ const (
 	purposeShapes
 )
 
-const goldenGamma = 0x9e3779b97f4a7c15 // 2^64 / the golden ratio, odd
-
-// splitMix64 is the finaliser of SplitMix64 (Steele, Lea and Flood 2014; constants of variant 13 by Stafford).
-func splitMix64(z uint64) uint64 {
-	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
-	z = (z ^ z>>27) * 0x94d049bb133111eb
-	return z ^ z>>31
-}
-
 func (s *randomStream) next() uint64 {
 	s.counter++
-	return splitMix64(s.key + s.counter*goldenGamma)
+	return splitmix.Mix(s.key + s.counter*splitmix.Gamma)
 }
 
 // intn returns a number in [0, n). Its bias of n/2^64 is negligible for the counts used here.

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"swath/internal/fileio"
+	"swath/internal/plural"
 )
 
 const (
@@ -419,7 +420,7 @@ func (l *lister) skippedFileNotes() []string {
 		if len(paths) == 1 {
 			subject = "file is"
 		}
-		notes = append(notes, fmt.Sprintf("%s %s skipped (%s): %s", formatCount(int64(len(paths))), subject, JoinFirstFew(paths), reason))
+		notes = append(notes, fmt.Sprintf("%s %s skipped (%s): %s", plural.Thousands(len(paths)), subject, JoinFirstFew(paths), reason))
 	}
 	slices.Sort(notes)
 	return notes

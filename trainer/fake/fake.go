@@ -27,7 +27,6 @@
 package fake
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -42,6 +41,7 @@ import (
 	"syscall"
 	"time"
 
+	"swath/internal/fileio"
 	"swath/trainer/protocol"
 )
 
@@ -272,17 +272,12 @@ func writeGarbage(path string, n int) error {
 	if n == 0 || path == "" {
 		return nil
 	}
-	f, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
-	if err != nil {
-		return fmt.Errorf("write garbage: %w", err)
-	}
 	kinds := []string{"not JSON\n", "{\"loss\":\n", "[1,2,3]\n", "\xff\x00\xfe\n", "{\"note\":\"nothing\"}\n"}
+	var lines []byte
 	for i := range n {
-		if _, err = f.WriteString(kinds[i%len(kinds)]); err != nil {
-			break
-		}
+		lines = append(lines, kinds[i%len(kinds)]...)
 	}
-	if err := cmp.Or(err, f.Close()); err != nil {
+	if err := fileio.Append(path, lines); err != nil {
 		return fmt.Errorf("write garbage: %w", err)
 	}
 	return nil

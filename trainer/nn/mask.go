@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 
+	"swath/internal/splitmix"
 	"swath/trainer/nn/kernel"
 )
 
@@ -61,5 +62,5 @@ func (m *mask) launchArgs() []any {
 	if m == nil {
 		return []any{[]int32(nil), uint64(0), 0, float32(1)}
 	}
-	return []any{m.clock.deviceRandomKey(), splitMix64(m.id + goldenGamma), m.drop, m.scale}
+	return []any{m.clock.deviceRandomKey(), splitmix.Mix(m.id + splitmix.Gamma), m.drop, m.scale}
 }

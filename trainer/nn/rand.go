@@ -4,27 +4,16 @@ import (
 	"hash/fnv"
 	"math"
 
+	"swath/internal/splitmix"
 	"swath/trainer/nn/kernel"
 )
-
-// goldenGamma is the odd integer nearest to 2^64 divided by the golden ratio: the
-// increment of SplitMix64 (Steele, Lea and Flood 2014).
-const goldenGamma = 0x9e3779b97f4a7c15
-
-// splitMix64 is SplitMix64's output function: a bijection of 64-bit words that sends
-// neighbouring inputs to unrelated outputs.
-func splitMix64(x uint64) uint64 {
-	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
-	x = (x ^ x>>27) * 0x94d049bb133111eb
-	return x ^ x>>31
-}
 
 // hashCoordinates hashes a seed and coordinates (step, operation, row, ...) into one word, in
 // such a way that the order of the coordinates matters.
 func hashCoordinates(seed uint64, coordinates ...uint64) uint64 {
-	k := splitMix64(seed + goldenGamma)
+	k := splitmix.Mix(seed + splitmix.Gamma)
 	for _, c := range coordinates {
-		k = splitMix64(k ^ splitMix64(c+goldenGamma))
+		k = splitmix.Mix(k ^ splitmix.Mix(c+splitmix.Gamma))
 	}
 	return k
 }
@@ -47,8 +36,8 @@ func NewRand(seed uint64, coordinates ...uint64) *Rand {
 
 // Uint64 returns 64 random bits.
 func (r *Rand) Uint64() uint64 {
-	r.state += goldenGamma
-	return splitMix64(r.state)
+	r.state += splitmix.Gamma
+	return splitmix.Mix(r.state)
 }
 
 // Uniform returns a number in [0, 1).
@@ -75,7 +64,7 @@ const (
 
 // fillInParallel has the effect of fill(w, r) on both w and r, but uses all cores. fill must take exactly draws words for each element.
 func (r *Rand) fillInParallel(w []float32, draws int, fill Init) {
-	after := func(elements int) *Rand { return &Rand{state: r.state + uint64(elements*draws)*goldenGamma} }
+	after := func(elements int) *Rand { return &Rand{state: r.state + uint64(elements*draws)*splitmix.Gamma} }
 	kernel.Parallel(len(w), max(len(w)/fillShares, minFillGrain), func(lo, hi int) { fill(w[lo:hi], after(lo)) })
 	*r = *after(len(w))
 }

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+
+	"swath/internal/fileio"
 )
 
 // startError explains why the system did not start a program that exists. It names a cause only
@@ -37,7 +39,7 @@ func startError(c Command, env []string, err error) error {
 // checkWorkDir returns an error if a working directory does not exist. It is called only after a start has
 // failed, as most directories exist.
 func checkWorkDir(dir string) error {
-	if st, err := os.Stat(dir); err != nil || !st.IsDir() {
+	if !fileio.IsDir(dir) {
 		return fmt.Errorf("%w: the working directory %s does not exist on this machine", ErrSpec, dir)
 	}
 	return nil
@@ -65,7 +67,7 @@ func describeInterpreterProblem(path string) string {
 		}
 		name, _, _ = strings.Cut(strings.TrimSpace(line), " ")
 	}
-	if _, err := os.Stat(name); name == "" || err == nil {
+	if name == "" || fileio.Exists(name) {
 		return ""
 	}
 	return "its interpreter " + name + " does not exist on this machine"

@@ -271,7 +271,7 @@ func (w *Watcher) runningTrials() trialSet {
 func (w *Watcher) scan(roots []string) {
 	var dirs []string
 	for _, root := range roots {
-		if info, err := os.Stat(root); err == nil && info.IsDir() {
+		if fileio.IsDir(root) {
 			dirs = append(dirs, root)
 			continue
 		}

@@ -1,9 +1,9 @@
 package upload
 
 import (
-	"os"
 	"time"
 
+	"swath/internal/fileio"
 	"swath/trainer/protocol"
 	"swath/worker/exec"
 )
@@ -43,13 +43,7 @@ func (at *Attempt) announceDirectory(ended bool) error {
 
 // appendAnnouncement adds wholeDirectoryLine to the attempt's report.
 func (at *Attempt) appendAnnouncement() error {
-	f, err := os.OpenFile(exec.ReportFile(at.Dir), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = f.Close() }() // an error of writing came before
-	_, err = f.WriteString(wholeDirectoryLine)
-	return err
+	return fileio.Append(exec.ReportFile(at.Dir), []byte(wholeDirectoryLine))
 }
 
 // trackWrites updates what is known about the script's saves after a scan. written is the time of the last write to the directory.

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"swath/internal/fileio"
 )
 
 // counters is what processes have used since they began.
@@ -110,7 +112,7 @@ func networkBytes() int64 {
 			continue
 		}
 		carried := parseIntOrZero(f[0]) + parseIntOrZero(f[8])
-		if _, err := os.Stat(filepath.Join("/sys/class/net", name, "device")); err == nil {
+		if fileio.Exists(filepath.Join("/sys/class/net", name, "device")) {
 			devices += carried
 		} else {
 			others += carried

@@ -78,9 +78,8 @@ func (a *artifacts) versions(name string) (list []*artifactVersion) {
 		return nil
 	}
 	for {
-		b, err := os.ReadFile(filepath.Join(a.dir, name, fmt.Sprintf("v%d.json", len(list))))
 		v := &artifactVersion{}
-		if err != nil || json.Unmarshal(b, v) != nil {
+		if fileio.ReadJSON(filepath.Join(a.dir, name, fmt.Sprintf("v%d.json", len(list))), v) != nil {
 			return list
 		}
 		list = append(list, v)

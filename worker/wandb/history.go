@@ -3,14 +3,13 @@ package wandb
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"sync"
 
+	"swath/internal/fileio"
 	"swath/sweeps"
 	"swath/trainer/protocol"
 )
@@ -125,12 +124,7 @@ func appendToFile(file string, lines []byte) error {
 	if len(lines) == 0 {
 		return nil
 	}
-	f, err := os.OpenFile(file, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(lines)
-	return errors.Join(err, f.Close())
+	return fileio.Append(file, lines)
 }
 
 // convertHistoryLine converts a line of the history to a line of the report. A line that is no JSON object

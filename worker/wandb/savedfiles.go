@@ -44,7 +44,7 @@ func (t *trial) findSavedFile(file string) string {
 		for _, run := range slices.Backward(runs) {
 			for _, part := range []string{"saved", "files"} {
 				found := filepath.Join(run, part, filepath.FromSlash(file))
-				if info, err := os.Stat(found); err == nil && info.Mode().IsRegular() {
+				if fileio.IsFile(found) {
 					return found
 				}
 			}

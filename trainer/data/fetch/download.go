@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"swath/internal/fileio"
+	"swath/internal/plural"
 )
 
 const (
@@ -402,9 +403,5 @@ func formatCount(n int64) string {
 	if n < 0 {
 		return "?"
 	}
-	s := strconv.FormatInt(n, 10)
-	for i := len(s) - 3; i > 0; i -= 3 {
-		s = s[:i] + "," + s[i:]
-	}
-	return s
+	return plural.Thousands(n)
 }

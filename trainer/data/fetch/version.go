@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"os"
 	"strings"
+
+	"swath/internal/fileio"
 )
 
 // version is what a server said about the version of a file. It is stored beside the part. A later call then asks
@@ -30,8 +32,7 @@ func (d *download) versionPath() string { return d.partPath() + ".json" }
 // readVersion returns the stored version, or the zero value if it is missing or broken. That is safe, because the
 // checksum decides in the end.
 func (d *download) readVersion() (v version) {
-	text, err := os.ReadFile(d.versionPath())
-	if err != nil || json.Unmarshal(text, &v) != nil {
+	if fileio.ReadJSON(d.versionPath(), &v) != nil {
 		return version{}
 	}
 	return v

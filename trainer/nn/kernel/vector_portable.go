@@ -1,6 +1,10 @@
 package kernel
 
-import "math"
+import (
+	"math"
+
+	"swath/internal/splitmix"
+)
 
 // portable is the kernel set in plain Go. Its functions use the same approximations as the assembly, element by
 // element, and are the ones to read first.
@@ -253,14 +257,7 @@ func softmaxGradPortable(dx, y []float32) {
 
 // golden is the odd integer nearest to 2⁶⁴ divided by the golden ratio: the increment of SplitMix64 (Steele, Lea and
 // Flood 2014).
-const golden = 0x9e3779b97f4a7c15
-
-// mix is SplitMix64's output function.
-func mix(x uint64) uint64 {
-	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
-	x = (x ^ x>>27) * 0x94d049bb133111eb
-	return x ^ x>>31
-}
+const golden = splitmix.Gamma
 
 // dropoutPortable hashes four elements at once, each in a 16-bit lane. It compares 15 random bits with the threshold by a
 // subtraction. The highest bit of the lane is set before, and stays set if the random bits are not below the threshold.
@@ -271,7 +268,7 @@ func dropoutPortable(dst, x []float32, key, threshold uint64, scale float32) {
 	j := 0
 	for ; j+4 <= len(x); j += 4 {
 		key += golden
-		r := (mix(key) | high) - threshold
+		r := (splitmix.Mix(key) | high) - threshold
 		s, d := x[j:j+4:j+4], dst[j:j+4:j+4]
 		d[0] = s[0] * f[r>>15&1]
 		d[1] = s[1] * f[r>>31&1]
@@ -279,7 +276,7 @@ func dropoutPortable(dst, x []float32, key, threshold uint64, scale float32) {
 		d[3] = s[3] * f[r>>63]
 	}
 	if j < len(x) {
-		r := (mix(key+golden) | high) - threshold
+		r := (splitmix.Mix(key+golden) | high) - threshold
 		for ; j < len(x); j++ {
 			dst[j] = x[j] * f[r>>15&1]
 			r >>= 16
