@@ -1,8 +1,6 @@
 package sweeps
 
-import (
-	"iter"
-)
+import "iter"
 
 // The limits on the metrics of a trial that are recorded although the sweep file does not name them.
 const (

@@ -1,8 +1,6 @@
 package spec
 
-import (
-	"swath/internal/splitmix"
-)
+import "swath/internal/splitmix"
 
 // Methods sobol and lhs draw as random does, but their draws cover the space more evenly. A draw is still a function
 // of its place: (seed, number of the draw, number of the try, parameter). If the constraints exclude a point, the

@@ -100,16 +100,14 @@ func (n *Net) Activate(x *Tensor, name string, a Activation) *Tensor {
 	if err := a.check(); err != nil {
 		return n.fail(label, err)
 	}
-	op := &activate{baseOp: n.newBaseOp(label, x.node.Shape().Clone(), x.node), net: n, name: name, act: a, y: n.space.tensor(name+".out", x.node.Shape()...)}
+	op := &activate{forwardOp: n.newForwardOp(label, name, x.node.Shape().Clone(), x.node), act: a, y: n.space.tensor(name+".out", x.node.Shape()...)}
 	return n.apply(label, op, x.node)
 }
 
 type activate struct {
-	baseOp
-	net  *Net
-	name string
-	act  Activation
-	y    *tensor.Dense
+	forwardOp
+	act Activation
+	y   *tensor.Dense
 }
 
 // elementGrain is how many elements of an element-wise operation one goroutine takes at a time.
@@ -129,13 +127,10 @@ func (a *activate) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	return a.y, nil
 }
 
-// DiffWRT says that an activation is differentiable.
-func (a *activate) DiffWRT(n int) []bool { return allTrue(n) }
-
 // SymDiff adds the backward operation.
 func (a *activate) SymDiff(_ gorgonia.Nodes, output, grad *gorgonia.Node) (gorgonia.Nodes, error) {
-	op := &activateGrad{fwd: a, dx: a.net.space.tensor(a.name+".dx", a.result...)}
-	return a.net.addBackwardOp(op, &op.baseOp, a.label, []gradient{{"dx", op.dx}}, grad, output)
+	op := &activateGrad{fwd: a, dx: a.tensor(".dx", a.result...)}
+	return a.addBackwardOp(op, []gradient{{"dx", op.dx}}, grad, output)
 }
 
 type activateGrad struct {

@@ -43,7 +43,7 @@ func (n *Net) AdaIN(x, style *Tensor, name string, spec AdaINSpec) *Tensor {
 	if err := spec.Activation.checkForNorm(); err != nil {
 		return n.fail(label, err)
 	}
-	op := &adain{baseOp: n.newBaseOp(label, s.Clone(), x.node, style.node), net: n, name: name, batch: s[0], pixels: s[1] * s[2], channels: s[3],
+	op := &adain{forwardOp: n.newForwardOp(label, name, s.Clone(), x.node, style.node), batch: s[0], pixels: s[1] * s[2], channels: s[3],
 		epsilon: cmp.Or(spec.Epsilon, adainEpsilon), slope: spec.Activation.slope(), reuse: spec.Reuse,
 		norms: make([]channelNorm, s[0]), y: n.space.tensor(name+".out", s...)}
 	mean, rstd := n.space.floats(name+".mean", s[0]*s[3]), n.space.floats(name+".rstd", s[0]*s[3])
@@ -56,9 +56,7 @@ func (n *Net) AdaIN(x, style *Tensor, name string, spec AdaINSpec) *Tensor {
 
 // adain keeps the statistics of each image for the backward pass.
 type adain struct {
-	baseOp
-	net                     *Net
-	name                    string
+	forwardOp
 	batch, pixels, channels int
 	epsilon                 float64
 	slope                   float32 // of the activation
@@ -115,14 +113,10 @@ func (a *adain) moments(norm *channelNorm, x []float32) {
 	norm.setMoments(mean, variance, a.epsilon)
 }
 
-// DiffWRT says that the normalisation is differentiable with regard to both inputs.
-func (a *adain) DiffWRT(n int) []bool { return allTrue(n) }
-
 // SymDiff adds the backward operation and the pick of the style's gradient.
 func (a *adain) SymDiff(in gorgonia.Nodes, output, grad *gorgonia.Node) (gorgonia.Nodes, error) {
-	n := a.net
-	op := &adainGrad{fwd: a, dx: n.space.tensor(a.name+".dx", in[0].Shape()...), dstyle: n.space.tensor(a.name+".dstyle", in[1].Shape()...)}
-	return n.addBackwardOp(op, &op.baseOp, a.label, []gradient{{"dx", op.dx}, {"dstyle", op.dstyle}}, grad, in[0], output)
+	op := &adainGrad{fwd: a, dx: a.tensor(".dx", in[0].Shape()...), dstyle: a.tensor(".dstyle", in[1].Shape()...)}
+	return a.addBackwardOp(op, []gradient{{"dx", op.dx}, {"dstyle", op.dstyle}}, grad, in[0], output)
 }
 
 // adainGrad computes dx and fills the style's gradient. Its last input is the forward

@@ -30,7 +30,7 @@ func (n *Net) Attention(qkv *Tensor, name string, tokens, heads int) *Tensor {
 	if err != nil {
 		return n.fail(label, err)
 	}
-	op := &attention{baseOp: n.newBaseOp(label, tensor.Shape{rows, cols / 3}, qkv.node), net: n, name: name,
+	op := &attention{forwardOp: n.newForwardOp(label, name, tensor.Shape{rows, cols / 3}, qkv.node),
 		batch: rows / tokens, tokens: tokens, heads: heads, dim: cols / 3,
 		y: n.space.tensor(name+".out", rows, cols/3)}
 	return n.apply(label, op, qkv.node)
@@ -48,9 +48,7 @@ func checkHeads(rows, cols, tokens, heads int) error {
 }
 
 type attention struct {
-	baseOp
-	net                       *Net
-	name                      string
+	forwardOp
 	batch, tokens, heads, dim int
 	y                         *tensor.Dense
 }
@@ -69,13 +67,10 @@ func (a *attention) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	return a.y, nil
 }
 
-// DiffWRT says that attention is differentiable.
-func (a *attention) DiffWRT(n int) []bool { return allTrue(n) }
-
 // SymDiff adds the backward operation.
 func (a *attention) SymDiff(in gorgonia.Nodes, output, grad *gorgonia.Node) (gorgonia.Nodes, error) {
-	op := &attentionGrad{fwd: a, dqkv: a.net.space.tensor(a.name+".dqkv", a.batch*a.tokens, 3*a.dim)}
-	return a.net.addBackwardOp(op, &op.baseOp, a.label, []gradient{{"dqkv", op.dqkv}}, grad, in[0], output)
+	op := &attentionGrad{fwd: a, dqkv: a.tensor(".dqkv", a.batch*a.tokens, 3*a.dim)}
+	return a.addBackwardOp(op, []gradient{{"dqkv", op.dqkv}}, grad, in[0], output)
 }
 
 type attentionGrad struct {

@@ -15,10 +15,17 @@ type gradient struct {
 	out  *tensor.Dense
 }
 
-// addBackwardOp adds the backward operation, on the given inputs, of the operation called
-// label. results has a gradient for each input of the forward operation. The backward
+// backwardOp is an operation that embeds a baseOp.
+type backwardOp interface {
+	gorgonia.Op
+	base() *baseOp
+}
+
+// addBackwardOp adds the backward operation on the given inputs.
+// results has a gradient for each input of the forward operation. The backward
 // operation returns the first gradient that is wanted, and picks return the others.
-func (n *Net) addBackwardOp(op gorgonia.Op, b *baseOp, label string, results []gradient, inputs ...*gorgonia.Node) (gorgonia.Nodes, error) {
+func (f *forwardOp) addBackwardOp(op backwardOp, results []gradient, inputs ...*gorgonia.Node) (gorgonia.Nodes, error) {
+	b := op.base()
 	grads := make(gorgonia.Nodes, len(results))
 	var node *gorgonia.Node
 	var errs []error
@@ -28,13 +35,13 @@ func (n *Net) addBackwardOp(op gorgonia.Op, b *baseOp, label string, results []g
 		case r.out == nil:
 			continue
 		case node == nil:
-			*b = n.newBaseOp(label+" backward", r.out.Shape().Clone(), inputs...)
+			*b = f.net.newBaseOp(f.label+" backward", r.out.Shape().Clone(), inputs...)
 			if node, err = gorgonia.ApplyOp(op, inputs...); err != nil {
 				return nil, fmt.Errorf("%s: %w", b.label, err)
 			}
 			grads[i] = node
 		default:
-			if grads[i], err = n.pick(label+" "+r.name, node, r.out); err != nil {
+			if grads[i], err = f.net.pick(f.label+" "+r.name, node, r.out); err != nil {
 				errs = append(errs, fmt.Errorf("%s: %w", b.label, err))
 			}
 		}

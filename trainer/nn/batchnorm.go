@@ -57,7 +57,7 @@ func (n *Net) BatchNorm(x *Tensor, name string, s BatchNormSpec) *Tensor {
 	if n.err != nil {
 		return nil
 	}
-	op := &batchNorm{baseOp: n.newBaseOp(label, shape.Clone(), x.node, gamma, beta), net: n, name: name,
+	op := &batchNorm{forwardOp: n.newForwardOp(label, name, shape.Clone(), x.node, gamma, beta),
 		rows: shape.TotalSize() / c, channels: c, reuse: s.Reuse,
 		needsGrad: n.needsGradients(x.node, gamma, beta), runningStats: [2]*Param{mean, variance},
 		norm: newChannelNorm(n.space.floats(name+".μ", c), n.space.floats(name+".rstd", c), s.Activation.slope()),
@@ -67,9 +67,7 @@ func (n *Net) BatchNorm(x *Tensor, name string, s BatchNormSpec) *Tensor {
 
 // batchNorm keeps mean and 1/sqrt(σ²+ε) of each channel for the backward pass.
 type batchNorm struct {
-	baseOp
-	net            *Net
-	name           string
+	forwardOp
 	rows, channels int
 	reuse          bool
 	needsGrad      []bool    // which inputs get gradients
@@ -140,13 +138,12 @@ func (b *batchNorm) DiffWRT(int) []bool { return b.needsGrad }
 
 // SymDiff adds the backward operation and the picks of the gradients that it does not return.
 func (b *batchNorm) SymDiff(in gorgonia.Nodes, output, grad *gorgonia.Node) (gorgonia.Nodes, error) {
-	n := b.net
-	if n.clock == nil {
+	if b.net.clock == nil {
 		return nil, fmt.Errorf("%s: the net is for evaluation, where statistics do not depend on the input; differentiate one for training", b.label)
 	}
-	op := &batchNormGrad{fwd: b, dgamma: n.space.tensor(b.name+".dgamma", b.channels), dbeta: n.space.tensor(b.name+".dbeta", b.channels)}
+	op := &batchNormGrad{fwd: b, dgamma: b.tensor(".dgamma", b.channels), dbeta: b.tensor(".dbeta", b.channels)}
 	if b.needsGrad[0] {
-		op.dx = n.space.tensor(b.name+".dx", in[0].Shape()...)
+		op.dx = b.tensor(".dx", in[0].Shape()...)
 	}
 	results := []gradient{{"dx", op.dx}, {"dγ", op.dgamma}, {"dβ", op.dbeta}}
 	for i, want := range b.needsGrad {
@@ -155,7 +152,7 @@ func (b *batchNorm) SymDiff(in gorgonia.Nodes, output, grad *gorgonia.Node) (gor
 		}
 	}
 	op.returns = firstWantedGradient(results)
-	return n.addBackwardOp(op, &op.baseOp, b.label, results, grad, in[0], output)
+	return b.addBackwardOp(op, results, grad, in[0], output)
 }
 
 // batchNormGrad computes dx, dγ and dβ. Its last input is the forward result, which only makes it run after the forward

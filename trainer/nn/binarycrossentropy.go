@@ -27,14 +27,12 @@ func (n *Net) BinaryCrossEntropy(logits, targets *Tensor, name string) *Tensor {
 	if t := targets.node.Shape().TotalSize(); t != size {
 		return n.fail(label, fmt.Errorf("%d targets for %d logits", t, size))
 	}
-	op := &binaryCrossEntropy{baseOp: n.newBaseOp(label, tensor.ScalarShape(), logits.node, targets.node), net: n, name: name, size: size}
+	op := &binaryCrossEntropy{forwardOp: n.newForwardOp(label, name, tensor.ScalarShape(), logits.node, targets.node), size: size}
 	return n.apply(label, op, logits.node, targets.node)
 }
 
 type binaryCrossEntropy struct {
-	baseOp
-	net  *Net
-	name string
+	forwardOp
 	size int
 }
 
@@ -58,8 +56,8 @@ func (b *binaryCrossEntropy) DiffWRT(int) []bool { return []bool{true, false} }
 
 // SymDiff adds the backward operation.
 func (b *binaryCrossEntropy) SymDiff(in gorgonia.Nodes, _, grad *gorgonia.Node) (gorgonia.Nodes, error) {
-	op := &binaryCrossEntropyGrad{fwd: b, dx: b.net.space.tensor(b.name+".dx", in[0].Shape()...)}
-	return b.net.addBackwardOp(op, &op.baseOp, b.label, []gradient{{"dlogits", op.dx}, {}}, in[0], in[1], grad)
+	op := &binaryCrossEntropyGrad{fwd: b, dx: b.tensor(".dx", in[0].Shape()...)}
+	return b.addBackwardOp(op, []gradient{{"dlogits", op.dx}, {}}, in[0], in[1], grad)
 }
 
 type binaryCrossEntropyGrad struct {

@@ -22,16 +22,14 @@ func (n *Net) ClassAttention(qkv *Tensor, name string, tokens, heads int) *Tenso
 		return n.fail(label, err)
 	}
 	batch, dim := rows/tokens, cols/3
-	op := &classAttention{baseOp: n.newBaseOp(label, tensor.Shape{batch, dim}, qkv.node), net: n, name: name,
+	op := &classAttention{forwardOp: n.newForwardOp(label, name, tensor.Shape{batch, dim}, qkv.node),
 		batch: batch, tokens: tokens, heads: heads, dim: dim,
 		p: n.space.floats(name+".p", batch*heads*tokens), y: n.space.tensor(name+".out", batch, dim)}
 	return n.apply(label, op, qkv.node)
 }
 
 type classAttention struct {
-	baseOp
-	net                       *Net
-	name                      string
+	forwardOp
 	batch, tokens, heads, dim int
 	p                         []float32 // the class token's probabilities, for each image and head a row over the tokens
 	y                         *tensor.Dense
@@ -72,13 +70,10 @@ func classTokenAttentionWeights(p, qkv []float32, dim, d int) {
 	kernel.Softmax(p, p, 1, len(p))
 }
 
-// DiffWRT says that attention is differentiable.
-func (a *classAttention) DiffWRT(n int) []bool { return allTrue(n) }
-
 // SymDiff adds the backward operation.
 func (a *classAttention) SymDiff(in gorgonia.Nodes, output, grad *gorgonia.Node) (gorgonia.Nodes, error) {
-	op := &classAttentionGrad{fwd: a, dqkv: a.net.space.tensor(a.name+".dqkv", a.batch*a.tokens, 3*a.dim)}
-	return a.net.addBackwardOp(op, &op.baseOp, a.label, []gradient{{"dqkv", op.dqkv}}, grad, in[0], output)
+	op := &classAttentionGrad{fwd: a, dqkv: a.tensor(".dqkv", a.batch*a.tokens, 3*a.dim)}
+	return a.addBackwardOp(op, []gradient{{"dqkv", op.dqkv}}, grad, in[0], output)
 }
 
 type classAttentionGrad struct {

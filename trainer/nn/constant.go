@@ -20,14 +20,12 @@ func (n *Net) Constant(name string, batch, size, channels int) *Tensor {
 		return nil
 	}
 	result := tensor.Shape{batch, size, size, channels}
-	op := &constant{baseOp: n.newBaseOp(label, result, w), net: n, name: name, batch: batch, image: size * size * channels, y: n.space.tensor(name+".out", result...)}
+	op := &constant{forwardOp: n.newForwardOp(label, name, result, w), batch: batch, image: size * size * channels, y: n.space.tensor(name+".out", result...)}
 	return n.apply(label, op, w)
 }
 
 type constant struct {
-	baseOp
-	net          *Net
-	name         string
+	forwardOp
 	batch, image int // number of images, and elements of an image
 	y            *tensor.Dense
 }
@@ -46,13 +44,10 @@ func (o *constant) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	return o.y, nil
 }
 
-// DiffWRT says that the operation is differentiable.
-func (o *constant) DiffWRT(n int) []bool { return allTrue(n) }
-
 // SymDiff adds the backward operation.
 func (o *constant) SymDiff(in gorgonia.Nodes, _, grad *gorgonia.Node) (gorgonia.Nodes, error) {
-	op := &constantGrad{fwd: o, dw: o.net.space.tensor(o.name+".dconstant", in[0].Shape()...)}
-	return o.net.addBackwardOp(op, &op.baseOp, o.label, []gradient{{"dconstant", op.dw}}, grad)
+	op := &constantGrad{fwd: o, dw: o.tensor(".dconstant", in[0].Shape()...)}
+	return o.addBackwardOp(op, []gradient{{"dconstant", op.dw}}, grad)
 }
 
 type constantGrad struct {

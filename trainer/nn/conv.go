@@ -71,22 +71,20 @@ func (n *Net) conv(x *Tensor, name, kind string, transposed bool, s ConvSpec) *T
 	if n.err != nil {
 		return nil
 	}
-	op := &conv{net: n, name: name, window: win, transposed: transposed, act: s.Activation, bias: s.Bias, reuse: s.Reuse, needsGrad: n.needsGradients(nodes...)}
+	op := &conv{window: win, transposed: transposed, act: s.Activation, bias: s.Bias, reuse: s.Reuse, needsGrad: n.needsGradients(nodes...)}
 	result := tensor.Shape{win.batch, win.coarseH, win.coarseW, win.coarseC}
 	if transposed {
 		result = tensor.Shape{win.batch, win.fineH, win.fineW, win.fineC}
 	}
-	op.baseOp = n.newBaseOp(label, result, nodes...)
+	op.forwardOp = n.newForwardOp(label, name, result, nodes...)
 	op.y = n.space.tensor(name+".out", result...)
 	return n.apply(label, op, nodes...)
 }
 
 // conv computes y = act(x∗W + b), or the same with the transposed convolution.
 type conv struct {
-	baseOp
+	forwardOp
 	window
-	net              *Net
-	name             string
 	transposed, bias bool
 	reuse            bool
 	act              Activation
@@ -149,18 +147,17 @@ func (c *conv) DiffWRT(int) []bool { return c.needsGrad }
 
 // SymDiff adds the backward operation and the picks of the gradients that it does not return.
 func (c *conv) SymDiff(in gorgonia.Nodes, output, grad *gorgonia.Node) (gorgonia.Nodes, error) {
-	n := c.net
 	op := &convGrad{fwd: c}
 	for i, part := range []struct {
 		name string
 		to   **tensor.Dense
 	}{{".dx", &op.dx}, {".dw", &op.dw}, {".db", &op.db}} {
 		if i < len(in) && c.needsGrad[i] {
-			*part.to = n.space.tensor(c.name+part.name, in[i].Shape()...)
+			*part.to = c.tensor(part.name, in[i].Shape()...)
 		}
 	}
 	op.results = []gradient{{"dx", op.dx}, {"dW", op.dw}, {"db", op.db}}[:len(in)]
-	return n.addBackwardOp(op, &op.baseOp, c.label, op.results, grad, in[0], in[1], output)
+	return c.addBackwardOp(op, op.results, grad, in[0], in[1], output)
 }
 
 // convGrad fills dx, dW and db, as far as they are wanted.

@@ -24,14 +24,12 @@ func (n *Net) CrossEntropy(logits, labels *Tensor, name string) *Tensor {
 	if s := labels.node.Shape(); len(s) != 1 || s[0] != rows || labels.node.Dtype() != tensor.Int32 {
 		return n.fail(label, fmt.Errorf("labels are %v of %v, want (%d) of int32", labels.node.Shape(), labels.node.Dtype(), rows))
 	}
-	op := &crossEntropy{baseOp: n.newBaseOp(label, tensor.ScalarShape(), logits.node, labels.node), net: n, name: name, rows: rows, classes: classes}
+	op := &crossEntropy{forwardOp: n.newForwardOp(label, name, tensor.ScalarShape(), logits.node, labels.node), rows: rows, classes: classes}
 	return n.apply(label, op, logits.node, labels.node)
 }
 
 type crossEntropy struct {
-	baseOp
-	net           *Net
-	name          string
+	forwardOp
 	rows, classes int
 }
 
@@ -95,8 +93,8 @@ func (c *crossEntropy) DiffWRT(int) []bool { return []bool{true, false} }
 
 // SymDiff adds the backward operation.
 func (c *crossEntropy) SymDiff(in gorgonia.Nodes, _, grad *gorgonia.Node) (gorgonia.Nodes, error) {
-	op := &crossEntropyGrad{fwd: c, dx: c.net.space.tensor(c.name+".dx", c.rows, c.classes)}
-	return c.net.addBackwardOp(op, &op.baseOp, c.label, []gradient{{"dx", op.dx}, {}}, in[0], in[1], grad)
+	op := &crossEntropyGrad{fwd: c, dx: c.tensor(".dx", c.rows, c.classes)}
+	return c.addBackwardOp(op, []gradient{{"dx", op.dx}, {}}, in[0], in[1], grad)
 }
 
 type crossEntropyGrad struct {

@@ -96,7 +96,7 @@ func (a *adain) launch(d Recorder, in *inputs) gorgonia.Value {
 	style := in.at(1, 2*a.batch*a.channels)
 	all := a.batch * a.channels
 	a.device = &deviceNorm{space: a.net.space, groups: a.batch, rows: a.pixels, cols: a.channels,
-		mean: a.net.space.floats(a.name+".mean", all), rstd: a.net.space.floats(a.name+".rstd", all),
+		mean: a.floats(".mean", all), rstd: a.floats(".rstd", all),
 		scale: style, scaleOffset: 1, shift: style, shiftFrom: a.channels, groupStride: 2 * a.channels, slope: a.slope, epsilon: float32(a.epsilon)}
 	if a.reuse {
 		return a.y
@@ -124,7 +124,7 @@ func (g *pixelNormGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 }
 
 func (b *binaryCrossEntropy) launch(d Recorder, in *inputs) gorgonia.Value {
-	loss := b.net.space.floats(b.name+".loss", 1)
+	loss := b.floats(".loss", 1)
 	d.Launch("binary_cross_entropy", groupPerRowGrid(1), loss, in.at(0, b.size), in.at(1, b.size), b.size)
 	return scalarValue(loss)
 }

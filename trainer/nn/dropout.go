@@ -17,7 +17,7 @@ func (n *Net) DropOut(x *Tensor, name string, p float64) *Tensor {
 	if err != nil {
 		return n.fail(label, err)
 	}
-	op := &dropout{baseOp: n.newBaseOp(label, tensor.Shape{rows, cols}, x.node), net: n, name: name, rows: rows, cols: cols}
+	op := &dropout{forwardOp: n.newForwardOp(label, name, tensor.Shape{rows, cols}, x.node), rows: rows, cols: cols}
 	if op.mask, err = n.newMask(op.id, p); err != nil {
 		return n.fail(label, err)
 	}
@@ -30,9 +30,7 @@ func (n *Net) DropOut(x *Tensor, name string, p float64) *Tensor {
 
 // dropout is both passes: the backward pass applies the same mask to the gradient.
 type dropout struct {
-	baseOp
-	net        *Net
-	name       string
+	forwardOp
 	rows, cols int
 	mask       *mask
 	y          *tensor.Dense
@@ -54,11 +52,8 @@ func (d *dropout) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	return d.y, nil
 }
 
-// DiffWRT says that dropout is differentiable.
-func (d *dropout) DiffWRT(n int) []bool { return allTrue(n) }
-
 // SymDiff adds an operation that applies the same mask to the gradient.
 func (d *dropout) SymDiff(_ gorgonia.Nodes, _, grad *gorgonia.Node) (gorgonia.Nodes, error) {
-	op := &dropout{net: d.net, name: d.name + ".dx", rows: d.rows, cols: d.cols, mask: d.mask, y: d.net.space.tensor(d.name+".dx", d.rows, d.cols)}
-	return d.net.addBackwardOp(op, &op.baseOp, d.label, []gradient{{"dx", op.y}}, grad)
+	op := &dropout{forwardOp: forwardOp{net: d.net, name: d.name + ".dx"}, rows: d.rows, cols: d.cols, mask: d.mask, y: d.tensor(".dx", d.rows, d.cols)}
+	return d.addBackwardOp(op, []gradient{{"dx", op.y}}, grad)
 }

@@ -13,8 +13,7 @@ import (
 // projection is the cost of the gradient checks: Σ c∘y for fixed random c, kept in
 // float64 so that finite differences of it are not lost in float32's rounding.
 type projection struct {
-	baseOp
-	net  *Net
+	forwardOp
 	c    []float32
 	cost *float64
 	dy   *tensor.Dense
@@ -31,8 +30,6 @@ func (p *projection) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	}
 	return gorgonia.NewF32(float32(*p.cost)), nil
 }
-
-func (p *projection) DiffWRT(n int) []bool { return allTrue(n) }
 
 func (p *projection) SymDiff(in gorgonia.Nodes, _, grad *gorgonia.Node) (gorgonia.Nodes, error) {
 	op := &projectionGrad{baseOp: p.net.newBaseOp("projection backward", in[0].Shape(), grad), fwd: p}
@@ -77,7 +74,7 @@ func gradientError(seed uint64, build func(n *Net) *Tensor) error {
 		return n.Err()
 	}
 	r := NewRand(seed, 1)
-	p := &projection{baseOp: n.newBaseOp("projection", tensor.ScalarShape(), y.node), net: n, cost: new(float64)}
+	p := &projection{forwardOp: n.newForwardOp("projection", "", tensor.ScalarShape(), y.node), cost: new(float64)}
 	p.c = make([]float32, y.node.Shape().TotalSize())
 	if y.node.IsScalar() {
 		p.c = []float32{1}

@@ -25,7 +25,7 @@ func (n *Net) LayerNorm(x *Tensor, name string) *Tensor {
 	if n.err != nil {
 		return nil
 	}
-	op := &layerNorm{baseOp: n.newBaseOp(label, tensor.Shape{rows, cols}, x.node, gamma, beta), net: n, name: name, rows: rows, cols: cols,
+	op := &layerNorm{forwardOp: n.newForwardOp(label, name, tensor.Shape{rows, cols}, x.node, gamma, beta), rows: rows, cols: cols,
 		mean: n.space.floats(name+".mean", rows), rstd: n.space.floats(name+".rstd", rows),
 		y: n.space.tensor(name+".out", rows, cols)}
 	y := n.apply(label, op, x.node, gamma, beta)
@@ -86,9 +86,7 @@ type residualGrad struct {
 
 // layerNorm keeps mean and 1/sqrt(σ²+ε) of each row for the backward pass.
 type layerNorm struct {
-	baseOp
-	net           *Net
-	name          string
+	forwardOp
 	rows, cols    int
 	mean, rstd    []float32
 	y             *tensor.Dense
@@ -114,21 +112,17 @@ func (l *layerNorm) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	return l.y, nil
 }
 
-// DiffWRT says that the normalisation is differentiable with regard to all inputs.
-func (l *layerNorm) DiffWRT(n int) []bool { return allTrue(n) }
-
 // SymDiff adds the backward operation and the picks of the weights' gradients.
 func (l *layerNorm) SymDiff(in gorgonia.Nodes, output, grad *gorgonia.Node) (gorgonia.Nodes, error) {
-	n := l.net
 	inputs := gorgonia.Nodes{grad, in[0], in[1], output}
 	for _, c := range l.residualGrads {
 		inputs = append(inputs, c.grad)
 	}
 	op := &layerNormGrad{fwd: l,
-		dx:     n.space.tensor(l.name+".dx", l.rows, l.cols),
-		dgamma: n.space.tensor(l.name+".dgamma", l.cols),
-		dbeta:  n.space.tensor(l.name+".dbeta", l.cols)}
-	return n.addBackwardOp(op, &op.baseOp, l.label, []gradient{{"dx", op.dx}, {"dγ", op.dgamma}, {"dβ", op.dbeta}}, inputs...)
+		dx:     l.tensor(".dx", l.rows, l.cols),
+		dgamma: l.tensor(".dgamma", l.cols),
+		dbeta:  l.tensor(".dbeta", l.cols)}
+	return l.addBackwardOp(op, []gradient{{"dx", op.dx}, {"dγ", op.dgamma}, {"dβ", op.dbeta}}, inputs...)
 }
 
 // layerNormGrad computes dx and fills dγ and dβ. Its fourth input is the forward result,

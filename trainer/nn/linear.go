@@ -95,7 +95,7 @@ func (n *Net) Linear(x *Tensor, name string, out int, options ...LinearOption) *
 		inputs = append(inputs, config.residual.node)
 	}
 
-	op := &linear{baseOp: n.newBaseOp(label, tensor.Shape{rows, out}, inputs...), net: n, name: name, rows: rows, in: in, out: out,
+	op := &linear{forwardOp: n.newForwardOp(label, name, tensor.Shape{rows, out}, inputs...), rows: rows, in: in, out: out,
 		gelu: config.gelu, residualStride: config.residualStride, parts: parts, carrier: carrier, y: n.space.tensor(name+".out", rows, out)}
 	if op.mask, err = n.newMask(op.id, config.dropout); err != nil {
 		return n.fail(label, err)
@@ -112,9 +112,7 @@ type columns struct{ from, to, every int }
 
 // linear computes y = mask(gelu(x·W + b)) + residual.
 type linear struct {
-	baseOp
-	net            *Net
-	name           string
+	forwardOp
 	rows, in, out  int
 	gelu           bool
 	residualStride int        // row r of the result gets row r·residualStride of the residual; 0 without a residual
@@ -177,7 +175,7 @@ func (l *linear) firstComputedColumn(r int) int {
 // DiffWRT says that the layer is differentiable with regard to all inputs, except for a
 // residual whose gradient the carrier adds.
 func (l *linear) DiffWRT(n int) []bool {
-	d := allTrue(n)
+	d := l.forwardOp.DiffWRT(n)
 	if l.carrier != nil {
 		d[3] = false
 	}
@@ -187,12 +185,11 @@ func (l *linear) DiffWRT(n int) []bool {
 // SymDiff adds the backward operation and the picks of the weights' gradients.
 // The gradient of a residual is the incoming one, unchanged.
 func (l *linear) SymDiff(in gorgonia.Nodes, output, grad *gorgonia.Node) (gorgonia.Nodes, error) {
-	n := l.net
 	op := &linearGrad{fwd: l, dy: grad,
-		dx: n.space.tensor(l.name+".dx", l.rows, l.in),
-		dw: n.space.tensor(l.name+".dw", l.in, l.out),
-		db: n.space.tensor(l.name+".db", l.out)}
-	grads, err := n.addBackwardOp(op, &op.baseOp, l.label, []gradient{{"dx", op.dx}, {"dW", op.dw}, {"db", op.db}}, grad, in[0], in[1], output)
+		dx: l.tensor(".dx", l.rows, l.in),
+		dw: l.tensor(".dw", l.in, l.out),
+		db: l.tensor(".db", l.out)}
+	grads, err := l.addBackwardOp(op, []gradient{{"dx", op.dx}, {"dW", op.dw}, {"db", op.db}}, grad, in[0], in[1], output)
 	if err != nil {
 		return nil, err
 	}
@@ -234,7 +231,7 @@ func (g *linearGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	case l.gelu: // nothing reads the derivative afterward
 		dz = l.z
 	case l.mask != nil && g.defers:
-		dz = l.net.space.floats(l.name+".dz", l.rows*l.out)
+		dz = l.floats(".dz", l.rows*l.out)
 	case l.mask != nil:
 		// Scratch of one Do call, so all layers of the net share it.
 		dz = l.net.space.floats("linear.dz", l.rows*l.out)

@@ -47,7 +47,7 @@ func (n *Net) Noise(x *Tensor, name string, spec NoiseSpec) *Tensor {
 	if n.err != nil {
 		return nil
 	}
-	op := &noise{baseOp: n.newBaseOp(label, s.Clone(), nodes...), net: n, name: name, pixels: s[1] * s[2], rows: s.TotalSize() / s[3], channels: s[3],
+	op := &noise{forwardOp: n.newForwardOp(label, name, s.Clone(), nodes...), pixels: s[1] * s[2], rows: s.TotalSize() / s[3], channels: s[3],
 		act: spec.Activation, reuse: spec.Reuse, y: n.space.tensor(name+".out", s...)}
 	op.epsilon = n.space.floats(name+".noise", op.rows)
 	if !spec.Bias {
@@ -57,9 +57,7 @@ func (n *Net) Noise(x *Tensor, name string, spec NoiseSpec) *Tensor {
 }
 
 type noise struct {
-	baseOp
-	net                    *Net
-	name                   string
+	forwardOp
 	pixels, rows, channels int // pixels of an image, and of the batch
 	act                    Activation
 	reuse                  bool
@@ -115,15 +113,11 @@ func (o *noise) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	return o.y, nil
 }
 
-// DiffWRT says that the operation is differentiable with regard to all inputs.
-func (o *noise) DiffWRT(n int) []bool { return allTrue(n) }
-
 // SymDiff adds the backward operation and the picks of the weights' gradients.
 func (o *noise) SymDiff(in gorgonia.Nodes, output, grad *gorgonia.Node) (gorgonia.Nodes, error) {
-	n := o.net
-	op := &noiseGrad{fwd: o, dx: n.space.tensor(o.name+".dx", o.result...),
-		dstrength: n.space.tensor(o.name+".dstrength", o.channels), dbias: n.space.tensor(o.name+".dbias", o.channels)}
-	return n.addBackwardOp(op, &op.baseOp, o.label, []gradient{{"dx", op.dx}, {"dstrength", op.dstrength}, {"dbias", op.dbias}}[:len(in)], grad, output)
+	op := &noiseGrad{fwd: o, dx: o.tensor(".dx", o.result...),
+		dstrength: o.tensor(".dstrength", o.channels), dbias: o.tensor(".dbias", o.channels)}
+	return o.addBackwardOp(op, []gradient{{"dx", op.dx}, {"dstrength", op.dstrength}, {"dbias", op.dbias}}[:len(in)], grad, output)
 }
 
 // noiseGrad computes dx, and fills the weights' gradients.

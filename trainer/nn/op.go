@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash"
 	"hash/fnv"
+	"slices"
 
 	"github.com/chewxy/hm"
 	"gorgonia.org/gorgonia"
@@ -13,8 +14,7 @@ import (
 )
 
 // baseOp is what all operations share: the static facts that Gorgonia asks for
-// while it builds and compiles a graph. An operation embeds it and adds Do, and
-// DiffWRT and SymDiff if it is differentiable.
+// while it builds and compiles a graph. An operation embeds it and adds Do.
 type baseOp struct {
 	label  string    // kind and name, for messages: "linear encoder.0.qkv"
 	id     uint64    // unique in its net; without it Gorgonia merges equal nodes
@@ -83,6 +83,32 @@ func (b *baseOp) String() string { return b.label }
 // errMismatch reports inputs that do not have the sizes the operation was built for.
 func (b *baseOp) errMismatch(err error) error { return fmt.Errorf("%s: %w", b.label, err) }
 
+func (b *baseOp) base() *baseOp { return b }
+
+// forwardOp is what differentiable operations share. Such an operation embeds it and adds Do and SymDiff.
+type forwardOp struct {
+	baseOp
+	net  *Net
+	name string // the prefix of the names of its buffers
+}
+
+func (n *Net) newForwardOp(label, name string, result tensor.Shape, inputs ...*gorgonia.Node) forwardOp {
+	return forwardOp{n.newBaseOp(label, result, inputs...), n, name}
+}
+
+// DiffWRT says that the operation is differentiable with regard to all n inputs.
+func (f *forwardOp) DiffWRT(n int) []bool { return slices.Repeat([]bool{true}, n) }
+
+// tensor returns the operation's tensor whose name ends in suffix.
+func (f *forwardOp) tensor(suffix string, shape ...int) *tensor.Dense {
+	return f.net.space.tensor(f.name+suffix, shape...)
+}
+
+// floats returns the operation's buffer whose name ends in suffix.
+func (f *forwardOp) floats(suffix string, n int) []float32 {
+	return f.net.space.floats(f.name+suffix, n)
+}
+
 // floats returns the elements of v and checks that there are n of them.
 func floats(v gorgonia.Value, n int) ([]float32, error) {
 	d, ok := v.Data().([]float32)
@@ -115,15 +141,6 @@ func (in *inputs) at(i, n int) []float32 {
 		in.err = fmt.Errorf("input %d: %w", i, err)
 	}
 	return d
-}
-
-// allTrue returns n times true: differentiable with regard to all n inputs.
-func allTrue(n int) []bool {
-	r := make([]bool, n)
-	for i := range r {
-		r[i] = true
-	}
-	return r
 }
 
 // pick returns another result of a backward operation, because Gorgonia allows one

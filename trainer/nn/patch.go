@@ -35,7 +35,7 @@ func (n *Net) PatchEmbed(images *Tensor, name string, patch, dim int) *Tensor {
 	case patch <= 0 || s[2]%patch != 0 || s[3]%patch != 0:
 		return n.fail(label, fmt.Errorf("patches of %d×%d do not tile images of %d×%d", patch, patch, s[2], s[3]))
 	}
-	p := &patchEmbed{net: n, name: name, batch: s[0], channels: s[1], height: s[2], width: s[3], patch: patch, dim: dim,
+	p := &patchEmbed{batch: s[0], channels: s[1], height: s[2], width: s[3], patch: patch, dim: dim,
 		tokens: TokenCount(s[2], s[3], patch)}
 	p.pixels = p.channels * patch * patch
 	rows := p.batch * p.tokens
@@ -47,16 +47,14 @@ func (n *Net) PatchEmbed(images *Tensor, name string, patch, dim int) *Tensor {
 	if n.err != nil {
 		return nil
 	}
-	p.baseOp = n.newBaseOp(label, tensor.Shape{rows, dim}, images.node, w, b, class, position)
+	p.forwardOp = n.newForwardOp(label, name, tensor.Shape{rows, dim}, images.node, w, b, class, position)
 	p.patches = n.space.floats(name+".patches", rows*p.pixels)
 	p.y = n.space.tensor(name+".out", rows, dim)
 	return n.apply(label, p, images.node, w, b, class, position)
 }
 
 type patchEmbed struct {
-	baseOp
-	net                                      *Net
-	name                                     string
+	forwardOp
 	batch, channels, height, width           int
 	patch, pixels /* a patch */, tokens, dim int
 	// patches has a row for each token, so that one matrix product writes the
@@ -121,13 +119,12 @@ func (p *patchEmbed) DiffWRT(int) []bool { return []bool{false, true, true, true
 
 // SymDiff adds the backward operation and the picks of the weights' gradients.
 func (p *patchEmbed) SymDiff(_ gorgonia.Nodes, output, grad *gorgonia.Node) (gorgonia.Nodes, error) {
-	n := p.net
 	op := &patchEmbedGrad{fwd: p,
-		dw:        n.space.tensor(p.name+".dw", p.pixels, p.dim),
-		db:        n.space.tensor(p.name+".db", p.dim),
-		dclass:    n.space.tensor(p.name+".dclass", p.dim),
-		dposition: n.space.tensor(p.name+".dposition", p.tokens, p.dim)}
-	return n.addBackwardOp(op, &op.baseOp, p.label, []gradient{{}, {"dW", op.dw}, {"db", op.db}, {"dclass", op.dclass}, {"dposition", op.dposition}}, grad, output)
+		dw:        p.tensor(".dw", p.pixels, p.dim),
+		db:        p.tensor(".db", p.dim),
+		dclass:    p.tensor(".dclass", p.dim),
+		dposition: p.tensor(".dposition", p.tokens, p.dim)}
+	return p.addBackwardOp(op, []gradient{{}, {"dW", op.dw}, {"db", op.db}, {"dclass", op.dclass}, {"dposition", op.dposition}}, grad, output)
 }
 
 // patchEmbedGrad computes dW and fills the other gradients. Its last input is the

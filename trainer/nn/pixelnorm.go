@@ -22,14 +22,12 @@ func (n *Net) PixelNorm(x *Tensor, name string) *Tensor {
 	if err != nil {
 		return n.fail(label, err)
 	}
-	op := &pixelNorm{baseOp: n.newBaseOp(label, x.node.Shape().Clone(), x.node), net: n, name: name, rows: rows, cols: cols, y: n.space.tensor(name+".out", rows, cols)}
+	op := &pixelNorm{forwardOp: n.newForwardOp(label, name, x.node.Shape().Clone(), x.node), rows: rows, cols: cols, y: n.space.tensor(name+".out", rows, cols)}
 	return n.apply(label, op, x.node)
 }
 
 type pixelNorm struct {
-	baseOp
-	net        *Net
-	name       string
+	forwardOp
 	rows, cols int
 	y          *tensor.Dense
 }
@@ -54,13 +52,10 @@ func (p *pixelNorm) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	return p.y, nil
 }
 
-// DiffWRT says that the normalisation is differentiable.
-func (p *pixelNorm) DiffWRT(n int) []bool { return allTrue(n) }
-
 // SymDiff adds the backward operation.
 func (p *pixelNorm) SymDiff(in gorgonia.Nodes, output, grad *gorgonia.Node) (gorgonia.Nodes, error) {
-	op := &pixelNormGrad{fwd: p, dx: p.net.space.tensor(p.name+".dx", p.rows, p.cols)}
-	return p.net.addBackwardOp(op, &op.baseOp, p.label, []gradient{{"dx", op.dx}}, grad, in[0], output)
+	op := &pixelNormGrad{fwd: p, dx: p.tensor(".dx", p.rows, p.cols)}
+	return p.addBackwardOp(op, []gradient{{"dx", op.dx}}, grad, in[0], output)
 }
 
 type pixelNormGrad struct {

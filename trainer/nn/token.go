@@ -23,15 +23,13 @@ func (n *Net) ClassToken(x *Tensor, name string, tokens int) *Tensor {
 		return n.fail(label, fmt.Errorf("%d rows are not a multiple of the %d tokens of an image", rows, tokens))
 	}
 	batch := rows / tokens
-	op := &classToken{baseOp: n.newBaseOp(label, tensor.Shape{batch, dim}, x.node), net: n, name: name, batch: batch, tokens: tokens, dim: dim,
+	op := &classToken{forwardOp: n.newForwardOp(label, name, tensor.Shape{batch, dim}, x.node), batch: batch, tokens: tokens, dim: dim,
 		y: n.space.tensor(name+".out", batch, dim)}
 	return n.apply(label, op, x.node)
 }
 
 type classToken struct {
-	baseOp
-	net                *Net
-	name               string
+	forwardOp
 	batch, tokens, dim int
 	y                  *tensor.Dense
 }
@@ -50,13 +48,10 @@ func (c *classToken) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	return c.y, nil
 }
 
-// DiffWRT says that the selection is differentiable.
-func (c *classToken) DiffWRT(n int) []bool { return allTrue(n) }
-
 // SymDiff adds the operation that puts the gradient back into the first rows.
 func (c *classToken) SymDiff(_ gorgonia.Nodes, _, grad *gorgonia.Node) (gorgonia.Nodes, error) {
-	op := &classTokenGrad{fwd: c, dx: c.net.space.tensor(c.name+".dx", c.batch*c.tokens, c.dim)}
-	return c.net.addBackwardOp(op, &op.baseOp, c.label, []gradient{{"dx", op.dx}}, grad)
+	op := &classTokenGrad{fwd: c, dx: c.tensor(".dx", c.batch*c.tokens, c.dim)}
+	return c.addBackwardOp(op, []gradient{{"dx", op.dx}}, grad)
 }
 
 type classTokenGrad struct {

@@ -22,15 +22,13 @@ func (n *Net) Upsample(x *Tensor, name string) *Tensor {
 		return n.fail(label, fmt.Errorf("input has shape %v, want batch × height × width × channels", s))
 	}
 	result := tensor.Shape{s[0], 2 * s[1], 2 * s[2], s[3]}
-	op := &upsample{baseOp: n.newBaseOp(label, result, x.node), net: n, name: name, batch: s[0], height: s[1], width: s[2], channels: s[3],
+	op := &upsample{forwardOp: n.newForwardOp(label, name, result, x.node), batch: s[0], height: s[1], width: s[2], channels: s[3],
 		rows: newPool(2 * s[2] * s[3]), y: n.space.tensor(name+".out", result...)}
 	return n.apply(label, op, x.node)
 }
 
 type upsample struct {
-	baseOp
-	net                            *Net
-	name                           string
+	forwardOp
 	batch, height, width, channels int // of the input
 	rows                           *pool
 	y                              *tensor.Dense
@@ -77,13 +75,10 @@ func (u *upsample) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	return u.y, nil
 }
 
-// DiffWRT says that interpolation is differentiable.
-func (u *upsample) DiffWRT(n int) []bool { return allTrue(n) }
-
 // SymDiff adds the backward operation.
 func (u *upsample) SymDiff(in gorgonia.Nodes, _, grad *gorgonia.Node) (gorgonia.Nodes, error) {
-	op := &upsampleGrad{fwd: u, dx: u.net.space.tensor(u.name+".dx", in[0].Shape()...)}
-	return u.net.addBackwardOp(op, &op.baseOp, u.label, []gradient{{"dx", op.dx}}, grad)
+	op := &upsampleGrad{fwd: u, dx: u.tensor(".dx", in[0].Shape()...)}
+	return u.addBackwardOp(op, []gradient{{"dx", op.dx}}, grad)
 }
 
 type upsampleGrad struct {
