@@ -2,7 +2,6 @@ package worker
 
 import (
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -121,12 +120,7 @@ func (at *attempt) appendResultFile(read exec.Position) (added bool, hint sweeps
 func oversizedFileHint(paths []string, objective string) sweeps.Hint {
 	const maxSearched = 16 << 20
 	for _, path := range paths {
-		f, err := os.Open(path)
-		if err != nil {
-			continue
-		}
-		head, _ := io.ReadAll(io.LimitReader(f, maxSearched)) // a part is enough
-		_ = f.Close()                                         // opened for reading
+		head, _ := fileio.ReadHead(path, maxSearched) // a part is enough
 		if text := textfile.Decode(head); !strings.Contains(text, "\x00") && strings.Contains(text, objective) {
 			return sweeps.Hintf(sweeps.WarnLimit, "the objective %s was not read from %s, because the file exceeds the limit of %d KiB; "+
 				"hint: print the value, or write it to a smaller file", objective, filepath.Base(path), maxResultFile>>10)

@@ -20,3 +20,13 @@ func ReadLimited(r io.Reader, limit int64) ([]byte, error) {
 	}
 	return content, err
 }
+
+// ReadHead returns the first bytes of a file, at most limit.
+func ReadHead(path string, limit int64) ([]byte, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = f.Close() }() // opened for reading
+	return io.ReadAll(io.LimitReader(f, limit))
+}

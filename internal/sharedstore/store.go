@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -44,7 +43,7 @@ func Open(dir string) (*Store, error) {
 
 func openStore(dir string) (*Store, error) {
 	s := &Store{dir: dir}
-	text, err := readIDFile(s.path(idName))
+	text, err := fileio.ReadHead(s.path(idName), 128) // an ID needs no more
 	if errors.Is(err, fs.ErrNotExist) {
 		if _, err = os.Stat(dir); err == nil {
 			return nil, ErrUnmarked
@@ -58,16 +57,6 @@ func openStore(dir string) (*Store, error) {
 		return nil, fmt.Errorf("%s is damaged", s.path(idName))
 	}
 	return s, nil
-}
-
-// readIDFile reads no more of a file than an ID needs.
-func readIDFile(path string) ([]byte, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = f.Close() }() // it was only read
-	return io.ReadAll(io.LimitReader(f, 128))
 }
 
 // Exists reports whether this machine has a directory, with or without a store.

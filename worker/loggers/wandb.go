@@ -2,12 +2,11 @@ package loggers
 
 import (
 	"errors"
-	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 
+	"swath/internal/fileio"
 	"swath/internal/lazyregexp"
 	"swath/worker/exec"
 	"swath/worker/wandb"
@@ -59,12 +58,9 @@ func (t *trial) searchForRunFiles() {
 		root = filepath.Join(t.WorkDir, root)
 	}
 	dirs := []string{filepath.Join(root, "wandb"), filepath.Join(root, ".wandb")}
-	if f, err := os.Open(filepath.Join(t.Dir, string(exec.Stderr))); err == nil {
-		head, _ := io.ReadAll(io.LimitReader(f, 256<<10)) // a part is enough
-		_ = f.Close()                                     // opened for reading
-		for _, m := range announcedRun().FindAllSubmatch(head, -1) {
-			dirs = append(dirs, string(m[1]))
-		}
+	head, _ := fileio.ReadHead(filepath.Join(t.Dir, string(exec.Stderr)), 256<<10) // a part is enough
+	for _, m := range announcedRun().FindAllSubmatch(head, -1) {
+		dirs = append(dirs, string(m[1]))
 	}
 	for _, dir := range dirs {
 		t.takeRunFiles(findLoggerFiles(dir, "", t.Began))
