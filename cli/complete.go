@@ -30,19 +30,21 @@ func (a *invocation) registerCompletions(cmd *cobra.Command) {
 		_, args, _ := strings.Cut(cmd.Use, " ")
 		cmd.ValidArgsFunction = a.argumentCompleter(args)
 	}
+	completeColumn := a.lastNameCompleter((*results.Fields).Names)
 	for flag, complete := range map[string]cobra.CompletionFunc{
 		"format":  app.CompleteWith(results.Formats()),
 		"metric":  a.sweepValueCompleter(func(f *results.Fields, _ []results.Row) []string { return f.Metrics() }),
 		"trial":   a.sweepValueCompleter(func(_ *results.Fields, rows []results.Row) []string { return indicesOf(rows) }),
-		"columns": a.completeColumnName, "x": a.completeColumnName, "sort": a.completeColumnName, "where": a.completeNameInExpression, "group-by": a.completeColumnName, "pivot": a.completeColumnName,
-		"agg": a.completeAggregate,
+		"where":   a.lastNameCompleter((*results.Fields).ExpressionNames),
+		"agg":     a.completeAggregate,
+		"columns": completeColumn, "x": completeColumn, "sort": completeColumn, "group-by": completeColumn, "pivot": completeColumn,
 	} {
 		if cmd.LocalNonPersistentFlags().Lookup(flag) != nil {
 			_ = cmd.RegisterFlagCompletionFunc(flag, complete) // it fails for a flag that is not there
 		}
 	}
 	if cmd.Name() == "compare" { // elsewhere, --by may name a user
-		_ = cmd.RegisterFlagCompletionFunc("by", a.completeParamName) // the flag is there
+		_ = cmd.RegisterFlagCompletionFunc("by", a.lastNameCompleter((*results.Fields).Params)) // the flag is there
 	}
 }
 
@@ -145,35 +147,24 @@ func (a *invocation) sweepValueCompleter(choose func(*results.Fields, []results.
 	}
 }
 
-// completeColumnName completes the last of the names in a list of columns or a sort key.
-func (a *invocation) completeColumnName(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
-	return a.completeLastName((*results.Fields).Names, cmd, args, typed)
-}
-
-// completeParamName completes the last of the names in a list of parameters.
-func (a *invocation) completeParamName(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
-	return a.completeLastName((*results.Fields).Params, cmd, args, typed)
-}
-
-// completeNameInExpression completes the last name in an expression.
-func (a *invocation) completeNameInExpression(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
-	return a.completeLastName((*results.Fields).ExpressionNames, cmd, args, typed)
-}
-
-func (a *invocation) completeLastName(names func(*results.Fields) []string, cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
-	before := typed[:len(typed)-len(trailingName().FindString(typed))]
-	list, directive := a.sweepValueCompleter(func(f *results.Fields, _ []results.Row) []string { return names(f) })(cmd, args, typed)
-	for i, name := range list {
-		list[i] = before + name
+// lastNameCompleter completes the last name in a list or an expression.
+func (a *invocation) lastNameCompleter(names func(*results.Fields) []string) cobra.CompletionFunc {
+	completeName := a.sweepValueCompleter(func(f *results.Fields, _ []results.Row) []string { return names(f) })
+	return func(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+		before := typed[:len(typed)-len(trailingName().FindString(typed))]
+		list, directive := completeName(cmd, args, typed)
+		for i, name := range list {
+			list[i] = before + name
+		}
+		return list, directive | cobra.ShellCompDirectiveNoSpace
 	}
-	return list, directive | cobra.ShellCompDirectiveNoSpace
 }
 
 // completeAggregate completes the value of --agg: first a function, then the name in its parentheses.
 func (a *invocation) completeAggregate(cmd *cobra.Command, args []string, typed string) (list []cobra.Completion, directive cobra.ShellCompDirective) {
 	last := typed[strings.LastIndexByte(typed, ',')+1:]
 	if strings.Contains(last, "(") && !strings.Contains(last, ")") {
-		list, directive = a.completeColumnName(cmd, args, typed)
+		list, directive = a.lastNameCompleter((*results.Fields).Names)(cmd, args, typed)
 		for i := range list {
 			list[i] += ")"
 		}

@@ -8,21 +8,19 @@ import (
 	"log/slog"
 	"net"
 	"os"
-	"path/filepath"
 	"runtime"
 	"runtime/pprof"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"swath/cli/app"
+	"swath/cli/home"
 	"swath/coordinator"
 	"swath/coordinator/access"
 	"swath/coordinator/api"
 	"swath/coordinator/boltstore"
 	"swath/coordinator/dispatch"
 	"swath/coordinator/web"
-	"swath/internal/fileio"
 	"swath/proto/wire"
 	"swath/sweeps"
 )
@@ -85,7 +83,7 @@ func (a *commands) serveCoordinator(ctx context.Context, opt coordinatorOptions)
 	c := coordinator.New(stores.State, stores.Metrics, stores.Logs, coordinator.Config{Dispatch: dispatch.DefaultConfig(), Log: log, MaxCommitDelay: coordinator.DefaultMaxCommitDelay})
 	var members *access.Authority
 	if opt.encrypted {
-		if members, err = openAuthority(a.Config.Home); err != nil {
+		if members, err = home.OpenAuthorityAsOwner(a.Config.Home); err != nil {
 			return err
 		}
 	}
@@ -125,31 +123,12 @@ func (a *commands) serveDashboard(address string, c *coordinator.Coordinator) er
 	return nil
 }
 
-// ownerFile is the file in which the coordinator leaves the identity of its workers and of the benchmark.
-func ownerFile(home string) string { return filepath.Join(home, "owner.pem") }
-
 // identityFileOf returns the identity file of a coordinator with these options; empty if it needs none.
 func identityFileOf(o loadOptions) string {
 	if !o.encrypted {
 		return ""
 	}
-	return ownerFile(o.home)
-}
-
-func openAuthority(home string) (*access.Authority, error) {
-	members, err := access.Open(filepath.Join(home, "access"), time.Now)
-	if err != nil {
-		return nil, err
-	}
-	i, err := wire.MakeIdentity(members.IssueOwnerCertificate)
-	if err != nil {
-		return nil, err
-	}
-	text, err := i.PEM()
-	if err != nil {
-		return nil, err
-	}
-	return members, fileio.ReplacePrivateDurably(ownerFile(home), text)
+	return home.OwnerIdentityFile(o.home)
 }
 
 // readIdentity reads the identity file. For an empty name it returns nil.

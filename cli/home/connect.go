@@ -254,7 +254,7 @@ func (r Route) dial(addr string, role sweeps.Role, opts ...grpc.DialOption) (*Cl
 	}
 	c.Member = identity != nil
 	c.identity, c.identityFile = identity, file
-	if file == ownerIdentityFile(r.Home) || IsOwnAddress(r.Home, addr) {
+	if file == OwnerIdentityFile(r.Home) || IsOwnAddress(r.Home, addr) {
 		c.AdvertisedAddr = advertisedAddress(r.Home, addr)
 	}
 	_ = c.RenewCertificateIfDue(context.Background()) // there is a month left to try again

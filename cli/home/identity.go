@@ -29,9 +29,9 @@ func identityFile(dir, addr string, role sweeps.Role) string {
 	return filepath.Join(dir, "identities", name+".pem")
 }
 
-// ownerIdentityFile is the identity of the processes that can read the coordinator's home. It exists while an encrypted
+// OwnerIdentityFile is the identity of the processes that can read the coordinator's home. It exists while an encrypted
 // coordinator runs.
-func ownerIdentityFile(dir string) string { return filepath.Join(accessDir(dir), "owner.pem") }
+func OwnerIdentityFile(dir string) string { return filepath.Join(accessDir(dir), "owner.pem") }
 
 // accessDir has the certificate authority, the tokens and the members of the home's coordinator.
 func accessDir(dir string) string { return filepath.Join(dir, "access") }
@@ -49,13 +49,13 @@ func loadIdentity(dir, addr string, role sweeps.Role) (_ *wire.Identity, path st
 	}
 	own := IsOwnAddress(dir, addr)
 	if own {
-		candidateFiles = slices.Insert(candidateFiles, 0, ownerIdentityFile(dir))
+		candidateFiles = slices.Insert(candidateFiles, 0, OwnerIdentityFile(dir))
 	} else { // addr may be another name of the home's coordinator
-		candidateFiles = slices.Insert(candidateFiles, 1, ownerIdentityFile(dir))
+		candidateFiles = slices.Insert(candidateFiles, 1, OwnerIdentityFile(dir))
 	}
 	for _, file := range candidateFiles {
 		text, err := os.ReadFile(file)
-		isGuess := file == ownerIdentityFile(dir) && !own
+		isGuess := file == OwnerIdentityFile(dir) && !own
 		if errors.Is(err, fs.ErrNotExist) || (err != nil && isGuess) {
 			continue
 		}
@@ -207,9 +207,9 @@ func OpenAuthority(dir string) (*access.Authority, error) {
 // HasAuthority reports whether the home can have members, without creating its authority.
 func HasAuthority(dir string) bool { return fileio.IsDir(accessDir(dir)) }
 
-// openAuthorityAsOwner opens the home's authority for a coordinator that other machines can reach, and makes the identity of
+// OpenAuthorityAsOwner opens the home's authority for a coordinator that other machines can reach, and makes the identity of
 // the home's own processes.
-func openAuthorityAsOwner(dir string) (*access.Authority, error) {
+func OpenAuthorityAsOwner(dir string) (*access.Authority, error) {
 	authority, err := OpenAuthority(dir)
 	if err != nil {
 		return nil, err
@@ -218,5 +218,5 @@ func openAuthorityAsOwner(dir string) (*access.Authority, error) {
 	if err != nil {
 		return nil, err
 	}
-	return authority, saveIdentity(ownerIdentityFile(dir), i)
+	return authority, saveIdentity(OwnerIdentityFile(dir), i)
 }

@@ -17,7 +17,6 @@ import (
 	"swath/cli/sweepfile"
 	"swath/internal/shell"
 	"swath/sweeps"
-	"swath/worker"
 )
 
 // This file lets other machines take part in a run.
@@ -58,10 +57,7 @@ func (a *Runner) SendsFiles(ctx context.Context, cl *home.Client, f *sweepfile.F
 // sendsOptunaObjective is SendsFiles for swath.optimize. An objective that is sent cannot read its study or wait for the callbacks, so it stays
 // if all workers use this home.
 func (a *Runner) sendsOptunaObjective(ctx context.Context, cl *home.Client) bool {
-	own := worker.IDsInHome(a.Config.Home)
-	workers := connectedWorkers(ctx, cl)
-	allOwn := len(workers) > 0 && !slices.ContainsFunc(workers, func(w sweeps.WorkerStatus) bool { return !slices.Contains(own, w.ID) })
-	return cl.OverSSH() || (!allOwn && a.usesOtherMachines(ctx, cl))
+	return cl.OverSSH() || (!a.files.AllWorkersUseHome(ctx, cl) && a.usesOtherMachines(ctx, cl))
 }
 
 func connectedWorkers(ctx context.Context, cl *home.Client) []sweeps.WorkerStatus {

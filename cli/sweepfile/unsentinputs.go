@@ -24,7 +24,7 @@ import (
 // noteUnsentInputs prints the `data` line for the inputs that workers do not get, unless they share this machine's files.
 func (a *Loader) noteUnsentInputs(ctx context.Context, cl *home.Client, f *File) {
 	unsent := f.unsentInputs()
-	if len(unsent) == 0 || a.allWorkersUseHome(ctx, cl) {
+	if len(unsent) == 0 || a.AllWorkersUseHome(ctx, cl) {
 		return
 	}
 	var inputs, credentials []string
@@ -46,8 +46,8 @@ func (a *Loader) noteUnsentInputs(ctx context.Context, cl *home.Client, f *File)
 	}
 }
 
-// allWorkersUseHome reports whether workers are connected, and all of them keep their files in this home.
-func (a *Loader) allWorkersUseHome(ctx context.Context, cl *home.Client) bool {
+// AllWorkersUseHome reports whether workers are connected, and all of them keep their files in this home.
+func (a *Loader) AllWorkersUseHome(ctx context.Context, cl *home.Client) bool {
 	own := worker.IDsInHome(a.Config.Home)
 	workers, _ := cl.Workers(ctx) // without the list, any machine may run trials
 	workers = slices.DeleteFunc(workers, func(w sweeps.WorkerStatus) bool { return !w.Connected })
