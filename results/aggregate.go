@@ -73,9 +73,6 @@ func (g *grouping) scanGroups(q query, s *Selection, includeStopped bool) (hasRe
 		return false, err
 	}
 	readErr := s.scan(q.where, nil, func(c Cursor, _ columns.Place) bool {
-		if c.batchNumber != agg.batch.batchNumber {
-			agg.prepareBatch(c.batchReader)
-		}
 		var group *groupState
 		if group, err = agg.groupOf(c); err != nil {
 			return false
@@ -182,9 +179,6 @@ func (g *grouping) weighConfigurationsEqually(q query, s *Selection, agg *aggreg
 	byConfiguration := aggregator{grouping: configurations, byKey: map[string]*groupState{}, state: agg.state, class: agg.class, includeStopped: agg.includeStopped}
 	var err error
 	readErr := s.scan(q.where, nil, func(c Cursor, _ columns.Place) bool {
-		if c.batchNumber != byConfiguration.batch.batchNumber {
-			byConfiguration.prepareBatch(c.batchReader)
-		}
 		var configuration *groupState
 		if configuration, err = byConfiguration.groupOf(c); err != nil {
 			return false
@@ -310,8 +304,11 @@ func (a *aggregator) inputValue(i int, c Cursor) float64 {
 	return a.inputs[i].get(c).floatOrNaN()
 }
 
-// groupOf returns the group of a trial.
+// groupOf returns the group of a trial, and prepares its batch if that is new.
 func (a *aggregator) groupOf(c Cursor) (*groupState, error) {
+	if c.batchNumber != a.batch.batchNumber {
+		a.prepareBatch(c.batchReader)
+	}
 	code := uint32(0)
 	coded := len(a.batch.codes) > 0
 	if coded {

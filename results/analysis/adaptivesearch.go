@@ -20,10 +20,7 @@ func (c *Conclusion) convergedRange(name string, tried []*Configuration) (label 
 	if len(tried) < 2*minRecent {
 		return "", 0, 0
 	}
-	values := make([]any, len(tried))
-	for i, s := range tried {
-		values[i], _ = s.Params.Get(name)
-	}
+	values := valuesOfParam(tried, name)
 	recent := slices.SortedFunc(slices.Values(values[len(values)-max(minRecent, len(values)/3):]), results.CompareValues)
 	// Find the narrowest window of sorted values that has most of them.
 	position := c.rangeNormalizer(name, values)

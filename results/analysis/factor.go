@@ -36,10 +36,7 @@ func (c *Conclusion) Factor(name string, exact bool, derived ...string) *Factor 
 
 func (c *Conclusion) newFactor(name string, list []*Configuration, exact bool, derived ...string) *Factor {
 	f := &Factor{Name: name, conclusion: c}
-	values := make([]any, len(list))
-	for i, s := range list {
-		values[i], _ = s.Params.Get(name)
-	}
+	values := valuesOfParam(list, name)
 	sorted := slices.SortedFunc(slices.Values(values), results.CompareValues)
 	f.Low = slices.CompactFunc(slices.Clone(sorted), func(a, b any) bool { return results.CompareValues(a, b) == 0 })
 	f.high = f.Low
@@ -277,4 +274,13 @@ func rangeLabel(low, high any) string {
 	x, _ := results.AsNumber(low)
 	y, _ := results.AsNumber(high)
 	return results.FormatDigits(x, 3) + " to " + results.FormatDigits(y, 3)
+}
+
+// valuesOfParam returns each configuration's value of a parameter.
+func valuesOfParam(list []*Configuration, name string) []any {
+	values := make([]any, len(list))
+	for i, s := range list {
+		values[i], _ = s.Params.Get(name)
+	}
+	return values
 }

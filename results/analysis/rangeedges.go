@@ -35,10 +35,7 @@ func (c *Conclusion) findRangeEdges() (found []rangeEdge) {
 		if c.isDefineByRunParam(name) {
 			continue // its range may be wider than the values that were tried
 		}
-		values := make([]any, len(tried))
-		for i, s := range tried {
-			values[i], _ = s.Params.Get(name)
-		}
+		values := valuesOfParam(tried, name)
 		best, _ := c.feasible[0].Params.Get(name)
 		position := c.rangeNormalizer(name, values)
 		bestNumber, _ := results.AsNumber(best)

@@ -90,10 +90,9 @@ func (f Figure) HasCurve() bool {
 	return slices.ContainsFunc(f.Series, func(s Series) bool { return s.Line && len(s.Points) > 1 })
 }
 
-// Draw returns the lines of the figure, or none if it has no point.
-func (f Figure) Draw(size Size) []string {
-	x, y := newScale(f.X), newScale(f.Y)
-	hasPoints := false
+// scalesOfPoints returns scales that cover the points which can be plotted.
+func (f Figure) scalesOfPoints() (x, y *scale, hasPoints bool) {
+	x, y = newScale(f.X), newScale(f.Y)
 	for _, s := range f.Series {
 		for _, p := range s.Points {
 			if x.canPlot(p.X) && y.canPlot(p.Y) {
@@ -103,6 +102,12 @@ func (f Figure) Draw(size Size) []string {
 			}
 		}
 	}
+	return x, y, hasPoints
+}
+
+// Draw returns the lines of the figure, or none if it has no point.
+func (f Figure) Draw(size Size) []string {
+	x, y, hasPoints := f.scalesOfPoints()
 	if !hasPoints {
 		return nil
 	}
