@@ -559,7 +559,7 @@ func TestPointsAreCountedOnce(t *testing.T) {
 		a.exit(ref, sweeps.ClassOK)
 		synctest.Wait()
 		var values []float64
-		err := w.Series("s", "loss", "0", func(_ *sweeps.Trial, points []sweeps.Point) bool {
+		err := w.Series("s", "loss", "0", 0, func(_ *sweeps.Trial, points []sweeps.Point) bool {
 			for _, p := range points {
 				values = append(values, p.Value)
 			}

@@ -22,7 +22,7 @@ func (w *world) wantLosses(id sweeps.SweepID, want string) {
 	w.Helper()
 	synctest.Wait()
 	var words []string
-	must(w.T, w.Series(string(id), "", "", func(t *sweeps.Trial, points []sweeps.Point) bool {
+	must(w.T, w.Series(string(id), "", "", 0, func(t *sweeps.Trial, points []sweeps.Point) bool {
 		for _, p := range points {
 			if p.Metric == "loss" {
 				words = append(words, fmt.Sprint(p.Value))

@@ -64,17 +64,17 @@ func TestCurvesOfSomeTrials(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := w.DownsampledSeries("s", "loss", string(trial.ID[:8]), 40, tell); err != nil {
+		if err := w.Series("s", "loss", string(trial.ID[:8]), 40, tell); err != nil {
 			t.Fatal(err)
 		}
-		if err := w.DownsampledSeries("s", "", "1", 0, tell); err != nil {
+		if err := w.Series("s", "", "1", 0, tell); err != nil {
 			t.Fatal(err)
 		}
 		want := []string{"2: true points, peak 99", "0: true points, peak 99", "1: true points, peak 99", "1: false points, peak 99"}
 		if !slices.Equal(got, want) {
 			t.Errorf("the curves are\n%q, want\n%q", got, want)
 		}
-		for _, unknown := range []error{w.Series("s", "", "77", tell), w.Series("s", "", "abcdefab", tell), w.Series("s", "accuracy", "1", tell), w.SeriesAt(sw.ID, "accuracy", []int64{1}, 0, tell)} {
+		for _, unknown := range []error{w.Series("s", "", "77", 0, tell), w.Series("s", "", "abcdefab", 0, tell), w.Series("s", "accuracy", "1", 0, tell), w.SeriesAt(sw.ID, "accuracy", []int64{1}, 0, tell)} {
 			if !errors.Is(unknown, sweeps.ErrNotFound) {
 				t.Errorf("what is not there gives %v", unknown)
 			}

@@ -50,7 +50,7 @@ func TestRemovalBetweenTrialsFailsAReadOfSeries(t *testing.T) {
 		m.run(at("s", 0, 1), sweeps.ClassOK, 10)
 		m.run(at("s", 1, 1), sweeps.ClassOK, 10)
 		synctest.Wait()
-		err := w.Series("s", "loss", "", func(trial *sweeps.Trial, _ []sweeps.Point) bool {
+		err := w.Series("s", "loss", "", 0, func(trial *sweeps.Trial, _ []sweeps.Point) bool {
 			if trial.Index == 0 {
 				w.remove("s", "")
 				w.wantGone("s")

@@ -31,7 +31,7 @@ func TestUsageIsBesideTheMetrics(t *testing.T) {
 		w.want("s", sweeps.SweepFinished, "0 finished 1 loss 2")
 		for metric, want := range map[string]int{"": 2, "loss": 2, sweeps.UsageCPU: 3, sweeps.UsagePrefix: 6, sweeps.UsageGPU: 0} {
 			n := 0
-			must(t, w.Series("s", metric, "0", func(_ *sweeps.Trial, points []sweeps.Point) bool {
+			must(t, w.Series("s", metric, "0", 0, func(_ *sweeps.Trial, points []sweeps.Point) bool {
 				n += len(points)
 				return true
 			}))

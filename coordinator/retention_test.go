@@ -116,7 +116,7 @@ func TestBestFollowsDiscardAndReuse(t *testing.T) {
 		_, _, err := w.Discard(w.Context(), "s", []int64{1}, false)
 		must(t, err)
 		var curves []int64
-		must(t, w.Series("s", "loss", sweeps.BestTrial, func(trial *sweeps.Trial, _ []sweeps.Point) bool {
+		must(t, w.Series("s", "loss", sweeps.BestTrial, 0, func(trial *sweeps.Trial, _ []sweeps.Point) bool {
 			curves = append(curves, trial.Index)
 			return true
 		}))

@@ -54,7 +54,7 @@ func TestReuse(t *testing.T) {
 			t.Errorf("explained as %q, error %v", why, err)
 		}
 		var points, log string
-		err = w.Series("t", "", "1", func(tr *sweeps.Trial, p []sweeps.Point) bool {
+		err = w.Series("t", "", "1", 0, func(tr *sweeps.Trial, p []sweeps.Point) bool {
 			points += tr.String()
 			for _, x := range p {
 				points += " " + x.Metric

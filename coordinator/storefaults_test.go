@@ -156,7 +156,7 @@ func TestWhateverFailsIsRecordedOnce(t *testing.T) {
 			for i := range int64(3) {
 				var values []float64
 				var log strings.Builder
-				err := w.Series("s", "loss", fmt.Sprint(i), func(_ *sweeps.Trial, points []sweeps.Point) bool {
+				err := w.Series("s", "loss", fmt.Sprint(i), 0, func(_ *sweeps.Trial, points []sweeps.Point) bool {
 					for _, p := range points {
 						values = append(values, p.Value)
 					}

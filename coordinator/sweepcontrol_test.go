@@ -184,7 +184,7 @@ func TestQueriesWithoutALoop(t *testing.T) {
 	for what, err := range map[string]error{
 		"sweep":  func() error { _, err := c.Sweep("x"); return err }(),
 		"trials": c.Trials("x", func(*sweeps.Trial) bool { return true }),
-		"series": c.Series("x", "", "", func(*sweeps.Trial, []sweeps.Point) bool { return true }),
+		"series": c.Series("x", "", "", 0, func(*sweeps.Trial, []sweeps.Point) bool { return true }),
 		"log":    c.ReadLog(t.Context(), "abcdef", 0, 0, false, func(int, string, []byte) bool { return true }),
 		"watch":  c.Watch(t.Context(), "x", func(*sweeps.Progress) error { return nil }),
 	} {

@@ -61,8 +61,8 @@ exit 0`)
 		t.Errorf("the artifact was not kept: %q, %v", b, err)
 	}
 	r.stop()
-	if ready != r.ID() {
-		t.Errorf("ready as %q, not %q", ready, r.ID())
+	if ready != r.home.id {
+		t.Errorf("ready as %q, not %q", ready, r.home.id)
 	}
 	if c.report(m.Ref).Ran <= 0 {
 		t.Error("it is not said to have run")
@@ -399,8 +399,8 @@ func TestEndSurvivesTheAgent(t *testing.T) {
 
 	c.do(func() { c.keepEnds = false })
 	b := newAgent(t, c, home, nil)
-	if a.ID() != b.ID() || a.Name() != b.Name() {
-		t.Errorf("the agent came back as %s, %s; it was %s, %s", b.ID(), b.Name(), a.ID(), a.Name())
+	if a.home.id != b.home.id || a.Name() != b.Name() {
+		t.Errorf("the agent came back as %s, %s; it was %s, %s", b.home.id, b.Name(), a.home.id, a.Name())
 	}
 	run(t, b)
 	if out := c.ended(m.Ref); out.Class != sweeps.ClassExit || out.ExitCode != 3 {
@@ -458,14 +458,14 @@ func TestAgentsShareAHome(t *testing.T) {
 	c, home := newCoordinator(t), t.TempDir()
 	first := newAgent(t, c, home, nil)
 	second := newAgent(t, c, home, nil)
-	if first.ID() == second.ID() || first.Name() == second.Name() {
-		t.Errorf("both are %s, %s", first.ID(), first.Name())
+	if first.home.id == second.home.id || first.Name() == second.Name() {
+		t.Errorf("both are %s, %s", first.home.id, first.Name())
 	}
-	id := first.ID()
+	id := first.home.id
 	first.home.release()
 	third := newAgent(t, c, home, nil)
-	if third.ID() != id {
-		t.Errorf("the free place was not taken: %s, not %s", third.ID(), id)
+	if third.home.id != id {
+		t.Errorf("the free place was not taken: %s, not %s", third.home.id, id)
 	}
 	second.home.release()
 	third.home.release()
@@ -479,7 +479,7 @@ func TestAgentsShareAHome(t *testing.T) {
 	}
 	write(machineFile, "gpu7")
 	fourth := newAgent(t, c, home, nil)
-	if fourth.ID() == id {
+	if fourth.home.id == id {
 		t.Error("an agent took the place of another machine's agent")
 	}
 	fourth.home.release()

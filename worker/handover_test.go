@@ -54,7 +54,7 @@ func TestAJobExitsOnlyAfterItHasCopiedItsResults(t *testing.T) {
 	if out := c.ended(m.Ref); !out.OK() || !slices.Equal(c.values(m.Ref, "loss"), []float64{2, 1}) || len(d.kept[m.Ref]) != 1 {
 		t.Errorf("the trial ended as %+v, with %v and the models %v", out, c.values(m.Ref, "loss"), d.kept)
 	}
-	if hello := c.lastGreeting(); hello.Worker.ID != a.ID() || hello.RefusalReason == "" {
+	if hello := c.lastGreeting(); hello.Worker.ID != a.home.id || hello.RefusalReason == "" {
 		t.Errorf("the collector greeted with %+v", hello)
 	}
 }

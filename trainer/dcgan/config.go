@@ -66,7 +66,6 @@ type Config struct {
 	LearningRate, Beta1 float64
 	BatchSize, Epochs   int
 	Seed                uint64
-	Threads             int // 0: the trial's share of the machine
 	Precision           string
 
 	ReportEvery, SampleEvery, SWDImages int
@@ -93,7 +92,6 @@ func configFromValues(v trainer.Values) (Config, error) {
 		BatchSize:             v.Int("batch_size"),
 		Epochs:                v.Int("epochs"),
 		Seed:                  uint64(v.Int("seed")),
-		Threads:               v.Int("threads"),
 		Precision:             v.String("precision"),
 		ReportEvery:           v.Int("report_every"),
 		SampleEvery:           v.Int("sample_every"),

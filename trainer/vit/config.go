@@ -83,7 +83,6 @@ type Config struct {
 
 	ProbeLayers                  bool
 	ReportEvery, CheckpointEvery int // in steps; 0: never
-	Threads                      int // 0: the trial's share of the machine
 	Precision                    string
 
 	// AllTokens makes the last encoder layer compute every token, as its equations say.
@@ -126,7 +125,6 @@ func configFromValues(v trainer.Values) (Config, error) {
 		BatchSize:       v.Int("batch_size"),
 		Epochs:          v.Int("epochs"),
 		Seed:            uint64(v.Int("seed")),
-		Threads:         v.Int("threads"),
 		Precision:       v.String("precision"),
 	}
 	c.Channels = channelCount(c.Dataset)

@@ -111,8 +111,7 @@ type file struct {
 type trialSet map[sweeps.TrialKey]bool
 
 type directory struct {
-	existed  bool // before the first trial
-	complete bool // files has all its files
+	existed bool // before the first trial
 }
 
 const (
@@ -283,7 +282,6 @@ func (w *Watcher) scan(roots []string) {
 		if w.dirs[l.Dir] == nil {
 			w.dirs[l.Dir] = &directory{existed: len(w.trials) == 0}
 		}
-		w.dirs[l.Dir].complete = l.Complete
 		for _, e := range l.Files {
 			w.recordIfWritten(filepath.Join(l.Dir, e.Name()))
 		}
