@@ -101,16 +101,21 @@ func (r *CheckpointReader) Last() (last Checkpoint, ok bool, err error) {
 // Close closes the file.
 func (r *CheckpointReader) Close() error { return r.lines.Close() }
 
-// AppendPrinted appends a report line to b for a point that was printed rather than
-// reported. The worker writes such lines into the report file with which the next attempt
-// begins.
-func AppendPrinted(b []byte, p Point) []byte {
-	b = append(b, `{"printed":{`...)
+// appendPoint begins a report line that has a point under a key.
+func appendPoint(b []byte, key string, p Point) []byte {
+	b = append(b, `{"`+key+`":{`...)
 	b = appendJSONString(b, p.Metric)
 	b = append(b, ':')
 	b = appendJSONFloat(b, p.Value)
 	b = append(b, `},"step":`...)
-	b = strconv.AppendInt(b, p.Step, 10)
+	return strconv.AppendInt(b, p.Step, 10)
+}
+
+// AppendPrinted appends a report line to b for a point that was printed rather than
+// reported. The worker writes such lines into the report file with which the next attempt
+// begins.
+func AppendPrinted(b []byte, p Point) []byte {
+	b = appendPoint(b, "printed", p)
 	if p.Partial {
 		b = append(b, `,"partial":true`...)
 	}
