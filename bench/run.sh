@@ -31,6 +31,7 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 portable=(trainers scheduling queries dashboard imports checkpoints statistics search match outside)
+held_out_tasks=(lcbench/{126026,126029,146212,167083,167104,167149,167161,167181,167184,167185,167190,167201}) # swath was not tuned on them
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 export CGO_ENABLED=0 SWATH_HOME=$scratch/home PYTHONDONTWRITEBYTECODE=1
@@ -177,7 +178,7 @@ has_search_data() {
 section_match() {
 	has_search_data || return 0
 	need_python
-	local tasks=(lcbench/{126026,126029,146212,167083,167104,167149,167161,167181,167184,167185,167190,167201}/curves) slots cap
+	local tasks=("${held_out_tasks[@]/%//curves}") slots cap
 	local run=(python3 bench/search/outside/run.py "$scratch/match" --capped --seeds 5 --tasks "${tasks[@]}")
 	for slots in 1 8; do
 		show "${run[@]}" --workers $slots --budget 50 --methods optuna-tpe optuna-gp:3
@@ -203,7 +204,7 @@ section_outside() {
 	outside "${two[@]}" --workers 8 --methods nsga2 optuna-tpe bayes
 	outside --tasks lcbench/{167152,167200}/cost,size --methods random nsga2 optuna-tpe bayes
 	outside --tasks "${lcbench[@]/%//curves}" --budget 10 --methods bayes{,-stop,-guard} asha:3 optuna-tpe-{median,hyperband,halving}
-	show python3 bench/search/outside/widen.py --tasks lcbench/{126026,126029,146212,167083,167104,167149,167161,167181,167184,167185,167190,167201}
+	show python3 bench/search/outside/widen.py --tasks "${held_out_tasks[@]}"
 	show python3 bench/search/outside/recorded.py grids --families llm finetune vision patience --methods grid-stop grid-guard optuna-tpe-median
 	show python3 bench/search/outside/recorded.py grids --families llm finetune vision patience --methods grid-guard --slots 8 --spread 0.5 --seeds 200
 	show python3 bench/search/outside/recorded.py searches --families finetune --methods bayes bayes-guard optuna-tpe-median

@@ -71,6 +71,11 @@ func (d *Dataset) BalancedIndices(s Split, n int) []int {
 		}
 		return idx
 	}
+	return d.AlternatingIndices(s, n)
+}
+
+// AlternatingIndices is [Dataset.BalancedIndices], but the classes also alternate if n is the whole split.
+func (d *Dataset) AlternatingIndices(s Split, n int) []int {
 	return roundRobin(indicesByClass(s.Labels, len(d.Classes)), n)
 }
 

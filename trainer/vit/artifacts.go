@@ -153,7 +153,7 @@ func drawConfusion(classes []string, test *evaluation) *picture.Canvas {
 // the map's largest value.
 func drawAttention(m *Model, d *data.Dataset) (*picture.Canvas, error) {
 	c := &m.Config
-	idx := balancedTestIndices(d, min(attentionImages, c.BatchSize))
+	idx := d.AlternatingIndices(d.Test, min(attentionImages, c.BatchSize, d.Test.Len()))
 	if err := m.EvalBatch().fill(d, d.Test, idx); err != nil {
 		return nil, err
 	}
@@ -191,24 +191,6 @@ func drawAttention(m *Model, d *data.Dataset) (*picture.Canvas, error) {
 		}
 	}
 	return canvas, nil
-}
-
-// balancedTestIndices returns the indices of n test images, or of all if there are fewer. It takes the first image of each
-// class, then the second, and so on.
-func balancedTestIndices(d *data.Dataset, n int) []int {
-	byClass := make([][]int, len(d.Classes))
-	for i, label := range d.Test.Labels {
-		byClass[label] = append(byClass[label], i)
-	}
-	var idx []int
-	for round := 0; len(idx) < min(n, d.Test.Len()); round++ {
-		for _, members := range byClass {
-			if round < len(members) && len(idx) < n {
-				idx = append(idx, members[round])
-			}
-		}
-	}
-	return idx
 }
 
 // evenlySpacedIndices returns at most limit of the numbers 0 to n-1, evenly spread. The last number is always among them.
