@@ -31,8 +31,7 @@ func (list MetricConstraints) Check(values func(metric string) (last, low, high 
 
 // MetricRange returns the trial's values of a metric for [MetricConstraints.Check].
 func (t *Trial) MetricRange(metric string) (last, low, high float64) {
-	s := t.Metrics[metric]
-	t.Unranked.Show(&s) // the search must see what the ranking sees
+	s := t.Shown().Metrics[metric] // the search must see what the ranking sees
 	return t.LastValue(metric), s.Min, s.Max
 }
 

@@ -3,7 +3,7 @@ package sweeps
 import "math"
 
 // Unranked says why the result of a trial's latest attempt is not ranked; it is empty if nothing excludes it. The record keeps all values.
-// The ranking reads the reason, and outputs get the values through [Unranked.Show]. Its values are stored.
+// The ranking reads the reason, and outputs get the values through [Trial.Shown]. Its values are stored.
 type Unranked string
 
 // The reasons. With the first three, the trial is cancelled, and `discard --undo` restores its result. With the others, it is finished.
@@ -20,24 +20,17 @@ func (r Unranked) IsDiscard() bool {
 	return r == UnrankedDiscarded || r == UnrankedOvertrained || r == UnrankedSpoiled
 }
 
-// Show turns a metric's summary into the one that outputs show, and reports whether they show any. A table or a script that
-// sorts by the best value knows no reasons, so a trial that cannot win has only its last values.
-func (r Unranked) Show(s *Summary) bool {
-	if r != "" {
-		s.Min, s.Max = math.NaN(), math.NaN()
-	}
-	return !r.IsDiscard()
-}
-
-// Shown returns the trial with the metrics that outputs show. It must not be stored.
+// Shown returns the trial with the metrics that outputs show; it must not be stored. A table or a script that sorts by the best value
+// knows no reasons, so a trial that cannot win has only its last values, and a withdrawn one has none.
 func (t *Trial) Shown() *Trial {
 	if t.Unranked == "" {
 		return t
 	}
 	shown := *t
 	shown.Metrics = map[string]Summary{}
-	for name, s := range t.Metrics {
-		if t.Unranked.Show(&s) {
+	if !t.Unranked.IsDiscard() {
+		for name, s := range t.Metrics {
+			s.Min, s.Max = math.NaN(), math.NaN()
 			shown.Metrics[name] = s
 		}
 	}

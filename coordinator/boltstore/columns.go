@@ -2,7 +2,6 @@ package boltstore
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/binary"
 	"fmt"
 	"runtime"
@@ -152,7 +151,6 @@ type batchScanner struct {
 	runningTrials []runningTrial
 	buffer        []byte         // memory that each batch reuses
 	metrics       []namedSummary // of the current record
-	facts         sweeps.Trial   // has the fields of the current record's TrialFacts
 	lastIndex     int64          // the highest index in the batch
 	tx            uint64         // the transaction that its last rows were read in
 	run, code     string         // run ID of the previous row, and the version of its code
@@ -269,11 +267,10 @@ func (s *batchScanner) addRunningSummaries() error {
 // addTrialRecord adds a record to the builder.
 func (s *batchScanner) addTrialRecord(tx *bbolt.Tx, number uint32, index int64, record []byte, allEnded *bool) error {
 	s.lastIndex = index
-	key := sweeps.TrialKey{Sweep: s.sweep, Index: index}
 	if isAdded, err := s.addEndedTrial(tx, number, index, record); isAdded || err != nil {
 		return err
 	}
-	t, err := s.store.readTrial(tx, number, key)
+	t, err := s.store.readTrial(tx, number, sweeps.TrialKey{Sweep: s.sweep, Index: index})
 	if err != nil {
 		return err
 	}
@@ -288,7 +285,7 @@ func (s *batchScanner) addTrialRecord(tx *bbolt.Tx, number uint32, index int64, 
 }
 
 // addEndedTrial is a shortcut for nearly all records, without allocations. It adds what columns.Builder.Add would, unless the trial has not
-// ended, is reused, or needs a conversion.
+// ended, is reused, has TrialFacts, or may get some in a conversion.
 func (s *batchScanner) addEndedTrial(tx *bbolt.Tx, number uint32, index int64, record []byte) (isAdded bool, err error) {
 	version, c := cursor(record).uvarint()
 	id, c := c.sizedBytes()
@@ -312,8 +309,8 @@ func (s *batchScanner) addEndedTrial(tx *bbolt.Tx, number uint32, index int64, r
 	if string(class) == string(sweeps.ClassStopped) {
 		message = nil
 	}
-	hasNoFacts := version == 11 && string(state) == string(sweeps.TrialFinished) && len(message) == 0 && string(class) == string(sweeps.ClassOK)
-	if (version != trialVersion && !hasNoFacts) || !sweeps.TrialState(state).Terminal() {
+	lacksFacts := version == 11 && string(state) == string(sweeps.TrialFinished) && len(message) == 0 && string(class) == string(sweeps.ClassOK)
+	if (version != trialVersion && !lacksFacts) || !sweeps.TrialState(state).Terminal() {
 		return false, nil
 	}
 	s.metrics = s.metrics[:0]
@@ -349,19 +346,16 @@ func (s *batchScanner) addEndedTrial(tx *bbolt.Tx, number uint32, index int64, r
 	}
 	skipToOrigin(d, checkpoints)
 	origin := d.sizedBytes()
-	facts := &s.facts
-	facts.Unranked, facts.Outcome.Cause = "", ""
-	if !hasNoFacts {
+	if !lacksFacts {
 		d.varint() // Origin.Parent
 		d.varint() // Origin.Step
 		if hasLineage {
 			d.varint() // Lineage.Resume
 		}
 		d.bytes(uint64(checkpoints)) // ValuePairing
-		err = decodeFacts(d.sizedBytes(), facts)
 	}
-	if err = cmp.Or(d.err, err); err != nil {
-		return false, err
+	if hasFacts := !lacksFacts && len(d.sizedBytes()) > 0; hasFacts || d.err != nil {
+		return false, nil // readTrial reports the error
 	}
 	if string(run) != s.run {
 		known := &sweeps.Provenance{}
@@ -378,14 +372,11 @@ func (s *batchScanner) addEndedTrial(tx *bbolt.Tx, number uint32, index int64, r
 	b.SetFields(state, worker, class, message, []byte(s.code), nil, attempt-returned, started, end)
 	b.SetOrigin(sweeps.OriginKind(origin))
 	b.SetGPU(s.gpu)
-	b.SetStanding(facts.Unranked, facts.Outcome.Cause)
 	if parent != index {
 		b.SetParent(parent)
 	}
 	for i := range s.metrics {
-		if m := &s.metrics[i]; facts.Unranked.Show(&m.Summary) {
-			b.SetMetric(m.name, &m.Summary)
-		}
+		b.SetMetric(s.metrics[i].name, &s.metrics[i].Summary)
 	}
 	return true, b.SetParamsJSON(params)
 }

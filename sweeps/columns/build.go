@@ -88,12 +88,6 @@ func (b *Builder) SetOrigin(kind sweeps.OriginKind) {
 // SetGPU names the devices of the current trial. It is empty for none.
 func (b *Builder) SetGPU(devices string) { b.setText(fieldGPU, devices) }
 
-// SetStanding says why the current trial is not ranked, and why its latest attempt ended. Both may be empty.
-func (b *Builder) SetStanding(unranked sweeps.Unranked, cause sweeps.Cause) {
-	b.setText(fieldUnranked, string(unranked))
-	b.setText(fieldCause, string(cause))
-}
-
 func (b *Builder) setText(field int, text string) {
 	if text != "" {
 		b.fields[field].add(len(b.indices), []byte(text))
@@ -214,7 +208,8 @@ func (b *Builder) Add(t *sweeps.Trial) {
 	}
 	b.SetOrigin(t.Origin.Kind)
 	b.SetGPU(t.Run.Devices())
-	b.SetStanding(t.Unranked, t.Outcome.Cause)
+	b.setText(fieldUnranked, string(t.Unranked))
+	b.setText(fieldCause, string(t.Outcome.Cause))
 	b.SetParams(t.Params)
 	for _, name := range slices.Sorted(maps.Keys(t.Metrics)) {
 		s := t.Metrics[name]
