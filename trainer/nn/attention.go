@@ -19,38 +19,41 @@ import (
 // and the result, (batch·tokens) × dim, has the heads' outputs side by side. The
 // projections before and after it are [Net.Linear].
 func (n *Net) Attention(qkv *Tensor, name string, tokens, heads int) *Tensor {
+	a := n.newAttention("attention "+name, name, qkv, tokens, tokens, heads)
+	if a == nil {
+		return nil
+	}
+	return n.apply(a.label, a, qkv.node)
+}
+
+// newAttention returns nil after an error, which the net then has.
+func (n *Net) newAttention(label, name string, qkv *Tensor, tokens, queries, heads int) *attention {
 	if n.err != nil {
 		return nil
 	}
-	label := "attention " + name
 	rows, cols, err := matrixShape(qkv.node)
-	if err == nil {
-		err = checkHeads(rows, cols, tokens, heads)
+	switch {
+	case err != nil:
+	case tokens <= 0 || rows%tokens != 0:
+		err = fmt.Errorf("%d rows are not a multiple of the %d tokens of an image", rows, tokens)
+	case heads <= 0 || cols%(3*heads) != 0:
+		err = fmt.Errorf("%d columns are not q, k and v of %d heads", cols, heads)
 	}
 	if err != nil {
-		return n.fail(label, err)
+		n.fail(label, err)
+		return nil
 	}
-	op := &attention{forwardOp: n.newForwardOp(label, name, tensor.Shape{rows, cols / 3}, qkv.node),
-		batch: rows / tokens, tokens: tokens, heads: heads, dim: cols / 3,
-		y: n.space.tensor(name+".out", rows, cols/3)}
-	return n.apply(label, op, qkv.node)
+	batch, dim := rows/tokens, cols/3
+	return &attention{forwardOp: n.newForwardOp(label, name, tensor.Shape{batch * queries, dim}, qkv.node),
+		batch: batch, tokens: tokens, queries: queries, heads: heads, dim: dim,
+		y: n.space.tensor(name+".out", batch*queries, dim)}
 }
 
-// checkHeads reports a matrix that cannot be the queries, keys and values of the given numbers of tokens and heads.
-func checkHeads(rows, cols, tokens, heads int) error {
-	switch {
-	case tokens <= 0 || rows%tokens != 0:
-		return fmt.Errorf("%d rows are not a multiple of the %d tokens of an image", rows, tokens)
-	case heads <= 0 || cols%(3*heads) != 0:
-		return fmt.Errorf("%d columns are not q, k and v of %d heads", cols, heads)
-	}
-	return nil
-}
-
+// attention has the queries of all tokens, or in a [classAttention] only those of the class tokens.
 type attention struct {
 	forwardOp
-	batch, tokens, heads, dim int
-	y                         *tensor.Dense
+	batch, tokens, queries, heads, dim int
+	y                                  *tensor.Dense
 }
 
 // scoreScale is what scores of d elements are multiplied by.
@@ -69,8 +72,12 @@ func (a *attention) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 
 // SymDiff adds the backward operation.
 func (a *attention) SymDiff(in gorgonia.Nodes, output, grad *gorgonia.Node) (gorgonia.Nodes, error) {
-	op := &attentionGrad{fwd: a, dqkv: a.tensor(".dqkv", a.batch*a.tokens, 3*a.dim)}
+	op := a.newGrad()
 	return a.addBackwardOp(op, []gradient{{"dqkv", op.dqkv}}, grad, in[0], output)
+}
+
+func (a *attention) newGrad() *attentionGrad {
+	return &attentionGrad{fwd: a, dqkv: a.tensor(".dqkv", a.batch*a.tokens, 3*a.dim)}
 }
 
 type attentionGrad struct {

@@ -2,7 +2,6 @@ package nn
 
 import (
 	"gorgonia.org/gorgonia"
-	"gorgonia.org/tensor"
 	"swath/trainer/nn/kernel"
 )
 
@@ -10,29 +9,16 @@ import (
 // token. The result is batch × dim. It needs all keys and values, but only the class
 // token's queries. In a last layer, of which nothing else is read, it saves nearly all work.
 func (n *Net) ClassAttention(qkv *Tensor, name string, tokens, heads int) *Tensor {
-	if n.err != nil {
+	a := n.newAttention("class attention "+name, name, qkv, tokens, 1, heads)
+	if a == nil {
 		return nil
 	}
-	label := "class attention " + name
-	rows, cols, err := matrixShape(qkv.node)
-	if err == nil {
-		err = checkHeads(rows, cols, tokens, heads)
-	}
-	if err != nil {
-		return n.fail(label, err)
-	}
-	batch, dim := rows/tokens, cols/3
-	op := &classAttention{forwardOp: n.newForwardOp(label, name, tensor.Shape{batch, dim}, qkv.node),
-		batch: batch, tokens: tokens, heads: heads, dim: dim,
-		p: n.space.floats(name+".p", batch*heads*tokens), y: n.space.tensor(name+".out", batch, dim)}
-	return n.apply(label, op, qkv.node)
+	return n.apply(a.label, &classAttention{a, a.floats(".p", a.batch*heads*tokens)}, qkv.node)
 }
 
 type classAttention struct {
-	forwardOp
-	batch, tokens, heads, dim int
-	p                         []float32 // the class token's probabilities, for each image and head a row over the tokens
-	y                         *tensor.Dense
+	*attention
+	p []float32 // the class token's probabilities, for each image and head a row over the tokens
 }
 
 // Do computes p = softmax(q·kᵀ/√d) and o = p·v for each image and head.
@@ -72,14 +58,13 @@ func classTokenAttentionWeights(p, qkv []float32, dim, d int) {
 
 // SymDiff adds the backward operation.
 func (a *classAttention) SymDiff(in gorgonia.Nodes, output, grad *gorgonia.Node) (gorgonia.Nodes, error) {
-	op := &classAttentionGrad{fwd: a, dqkv: a.tensor(".dqkv", a.batch*a.tokens, 3*a.dim)}
+	op := &classAttentionGrad{a.newGrad(), a.p}
 	return a.addBackwardOp(op, []gradient{{"dqkv", op.dqkv}}, grad, in[0], output)
 }
 
 type classAttentionGrad struct {
-	baseOp
-	fwd  *classAttention
-	dqkv *tensor.Dense
+	*attentionGrad
+	p []float32
 }
 
 // Do computes what attentionGrad does, for one query: dv = p·do, ds = p∘(do·vᵀ - do·o),
@@ -97,7 +82,7 @@ func (g *classAttentionGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error
 	s := scoreScale(d)
 	kernel.Parallel(a.batch*a.heads, a.heads, func(lo, hi int) {
 		for i := lo; i < hi; i++ {
-			p, do := a.p[i*a.tokens:(i+1)*a.tokens], dy[i*d:(i+1)*d]
+			p, do := g.p[i*a.tokens:(i+1)*a.tokens], dy[i*d:(i+1)*d]
 			from := i/a.heads*a.tokens*ld + i%a.heads*d
 			sum := dot(do, y[i*d:(i+1)*d])
 			q, dq := qkv[from:from+d], dqkv[from:from+d]
