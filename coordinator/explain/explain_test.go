@@ -15,7 +15,7 @@ func TestEndSaysHowATrialEnded(t *testing.T) {
 		"it finished elsewhere":                   {State: sweeps.TrialFinished, Attempt: 1},
 		"it failed without an attempt: bad value": {State: sweeps.TrialFailed, Outcome: sweeps.Outcome{Message: "bad value"}},
 		"it was cancelled":                        {State: sweeps.TrialCancelled, Attempt: 1},
-		"its result was discarded":                {State: sweeps.TrialCancelled, Attempt: 1, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}},
+		"its result was discarded":                {State: sweeps.TrialCancelled, Attempt: 1, Unranked: sweeps.UnrankedDiscarded},
 		"stopped early":                           {State: sweeps.TrialFinished, Attempt: 1, Outcome: sweeps.Outcome{Class: sweeps.ClassStopped}},
 		"its result is that of first/4":           {State: sweeps.TrialFinished, ReusedFrom: origin},
 	} {

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -89,6 +90,7 @@ func TestEveryFieldOfRecords(t *testing.T) {
 		cmpopts.IgnoreFields(sweeps.Code{}, "ManifestDigest", "NoSnapshotReason", "Size", "Dir", "Env", "Host", "EnvTime", "EnvInHome", "Commit", "Dirty", "Seed", "Sources"))
 	everyField(t, func(tr *sweeps.Trial) (sweeps.Trial, error) {
 		tr.State, tr.Outcome.Class = sweeps.TrialFailed, sweeps.ClassExit
+		tr.Unranked = ""                               // it changes the values that are sent; see TestAnUnrankedTrialIsSentAsItIsShown
 		tr.Run = &sweeps.Provenance{Code: tr.Run.Code} // only the version of the code is sent
 		got, err := TrialFromProto(overTheWire(t, TrialToProto(tr), &pb.Trial{}))
 		if err != nil {
@@ -105,4 +107,17 @@ func TestEveryFieldOfRecords(t *testing.T) {
 	everyField(t, func(a *sweeps.AuditEntry) (sweeps.AuditEntry, error) {
 		return AuditEntryFromProto(overTheWire(t, AuditEntryToProto(*a), &pb.Act{})), nil
 	})
+}
+
+func TestAnUnrankedTrialIsSentAsItIsShown(t *testing.T) {
+	for reason, want := range map[sweeps.Unranked]string{"": "1 0.5", sweeps.UnrankedPruned: "1 NaN", sweeps.UnrankedDiscarded: "0 0"} {
+		trial := &sweeps.Trial{State: sweeps.TrialFinished, Unranked: reason, Metrics: map[string]sweeps.Summary{"loss": {Count: 2, Last: 1, Min: 0.5}}}
+		got, err := TrialFromProto(overTheWire(t, TrialToProto(trial), &pb.Trial{}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if loss := got.Metrics["loss"]; got.Unranked != reason || fmt.Sprint(loss.Last, loss.Min) != want || trial.Metrics["loss"].Min != 0.5 {
+			t.Errorf("with the reason %q, the client gets %+v, and the record has %+v", reason, got, trial.Metrics)
+		}
+	}
 }
