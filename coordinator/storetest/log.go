@@ -14,10 +14,7 @@ import (
 // TestLogStore verifies the contract of coordinator.LogStore. open works as for [TestStore], except that log stores are
 // not closed.
 func TestLogStore(t *testing.T, open func(t *testing.T, home string) coordinator.LogStore) {
-	tests := []struct {
-		name string
-		run  func(t *testing.T, l coordinator.LogStore)
-	}{
+	runOnNewStores(t, open, []contract[coordinator.LogStore]{
 		{"NothingWrittenIsNoError", testNoLog},
 		{"BytesComeBack", testLogBytes},
 		{"RepeatedBytesAreSkipped", testLogRepeats},
@@ -26,10 +23,7 @@ func TestLogStore(t *testing.T, open func(t *testing.T, home string) coordinator
 		{"StreamsDoNotMix", testLogStreams},
 		{"RemovedLogsAreGone", testRemovedLogs},
 		{"ConcurrentAppends", testLogConcurrent},
-	}
-	for _, test := range tests {
-		t.Run(test.name, func(t *testing.T) { test.run(t, open(t, t.TempDir())) })
-	}
+	})
 	t.Run("ReopenedStoreHasEverything", func(t *testing.T) {
 		home := t.TempDir()
 		for i := range 3 {

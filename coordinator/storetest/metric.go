@@ -16,10 +16,7 @@ import (
 
 // TestMetricStore verifies the contract of coordinator.MetricStore. open works as for [TestStore].
 func TestMetricStore(t *testing.T, open func(t *testing.T, home string) coordinator.MetricStore) {
-	tests := []struct {
-		name string
-		run  func(t *testing.T, s coordinator.MetricStore)
-	}{
+	runOnNewStores(t, open, []contract[coordinator.MetricStore]{
 		{"EmptyStoreAnswers", testNoPoints},
 		{"PointsComeBackAsTheyWere", testPointsRoundTrip},
 		{"TimesComeBackToTheMillisecond", testPointTimes},
@@ -37,14 +34,7 @@ func TestMetricStore(t *testing.T, open func(t *testing.T, home string) coordina
 		{"ResumedAttemptInheritsPoints", testResumedAttemptInheritsPoints},
 		{"RemovedPointsAreGone", testRemovedPoints},
 		{"ConcurrentAppendsAndReads", testConcurrentAppends},
-	}
-	for _, test := range tests {
-		t.Run(test.name, func(t *testing.T) {
-			s := open(t, t.TempDir())
-			defer closeStore(t, s)
-			test.run(t, s)
-		})
-	}
+	})
 	t.Run("ReopenedStoreHasEverything", func(t *testing.T) { testReopenMetrics(t, open) })
 }
 

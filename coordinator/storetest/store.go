@@ -3,6 +3,7 @@ package storetest
 import (
 	"errors"
 	"fmt"
+	"io"
 	"math"
 	"math/rand/v2"
 	"sync"
@@ -21,10 +22,7 @@ import (
 // TestStore verifies the contract of coordinator.Store. open opens the store in a directory, which is empty at first.
 // The suite closes every store that it opens, and may open it again afterwards.
 func TestStore(t *testing.T, open func(t *testing.T, home string) coordinator.Store) {
-	tests := []struct {
-		name string
-		run  func(t *testing.T, s coordinator.Store)
-	}{
+	runOnNewStores(t, open, []contract[coordinator.Store]{
 		{"EmptyStoreAnswers", testEmpty},
 		{"EveryFieldSurvives", testEveryField},
 		{"FloatsSurvive", testFloatsRoundTrip},
@@ -52,18 +50,29 @@ func TestStore(t *testing.T, open func(t *testing.T, home string) coordinator.St
 		{"CommitIsAllOrNone", testCommitIsAtomic},
 		{"RecordsAreCopied", testRecordsAreCopied},
 		{"ReadersSeeWhatWasCommitted", testConcurrentReaders},
-	}
-	for _, test := range tests {
-		t.Run(test.name, func(t *testing.T) {
-			s := open(t, t.TempDir())
-			defer closeStore(t, s)
-			test.run(t, s)
-		})
-	}
+	})
 	t.Run("ReopenedStoreHasEverything", func(t *testing.T) { testReopen(t, open) })
 }
 
-func closeStore(t *testing.T, s interface{ Close() error }) {
+// contract is the test of one promise of a store.
+type contract[S any] struct {
+	name string
+	run  func(*testing.T, S)
+}
+
+func runOnNewStores[S any](t *testing.T, open func(*testing.T, string) S, contracts []contract[S]) {
+	for _, c := range contracts {
+		t.Run(c.name, func(t *testing.T) {
+			s := open(t, t.TempDir())
+			if closer, is := any(s).(io.Closer); is {
+				defer closeStore(t, closer)
+			}
+			c.run(t, s)
+		})
+	}
+}
+
+func closeStore(t *testing.T, s io.Closer) {
 	t.Helper()
 	if err := s.Close(); err != nil {
 		t.Errorf("close: %v", err)
