@@ -48,7 +48,7 @@ func (v View) derivedNames() []string {
 }
 
 func (v View) newDeriver(ref sweeps.AttemptRef) (*spec.Deriver, error) {
-	rows, err := v.c.store.Rows(ref.Sweep, []int64{ref.Index})
+	t, err := v.c.readTrial(ref.TrialKey)
 	if ignoreNotFound(err) != nil {
 		return nil, err
 	}
@@ -62,8 +62,8 @@ func (v View) newDeriver(ref sweeps.AttemptRef) (*spec.Deriver, error) {
 		err = v.c.metrics.Read(ref, metric, func(p sweeps.Point) bool { points = append(points, p); return true })
 		return points, err
 	}}
-	if len(rows) > 0 && rows[0] != nil {
-		d.Params = rows[0].Params
+	if t != nil {
+		d.Params = t.Params
 	}
 	if !v.onlyStable {
 		d.Aggregate = func(metric string, series []sweeps.Point) (float64, error) {

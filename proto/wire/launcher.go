@@ -15,10 +15,8 @@ func (c *Client) ReportLauncher(ctx context.Context, r sweeps.LauncherReport) er
 	for name, s := range r.Sweeps {
 		q.Sweeps[name] = &pb.LaunchStatus{Text: strings.ToValidUTF8(s.Text, "?"), Notable: s.Notable, NoGpu: s.NoGPU} // the text may quote a job's output
 	}
-	if _, err := c.sweeps.ReportLauncher(ctx, q); err != nil {
-		return c.translateError(err)
-	}
-	return nil
+	_, err := c.sweeps.ReportLauncher(ctx, q)
+	return c.translateError(err)
 }
 
 // LauncherReportFromProto converts a launcher's report.
