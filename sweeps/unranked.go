@@ -37,6 +37,9 @@ func (t *Trial) Shown() *Trial {
 	return &shown
 }
 
+// SetUnranked discards a result, or restores it.
+func (t *Trial) SetUnranked(r Unranked) { t.Unranked, t.PreviousUnranked = r, t.Unranked }
+
 // UnrankedByStop returns the standing that a finished trial has by the way in which it ended.
 func (t *Trial) UnrankedByStop(defineByRun bool) Unranked {
 	switch wasStopped := t.Outcome.Class == ClassStopped; {

@@ -24,7 +24,7 @@ func outcomesOf(t *sweeps.Trial) []*sweeps.Outcome {
 
 // appendFacts encodes the protobuf message at the end of a trial's record, behind its length.
 func appendFacts(b []byte, t *sweeps.Trial) []byte {
-	facts := &storev1.TrialFacts{Unranked: string(t.Unranked), StopKind: string(t.Pruning.Kind)}
+	facts := &storev1.TrialFacts{Unranked: string(t.Unranked), PreviousUnranked: string(t.PreviousUnranked), StopKind: string(t.Pruning.Kind)}
 	var outcomes []*storev1.OutcomeFacts
 	for _, o := range outcomesOf(t) {
 		f := &storev1.OutcomeFacts{Cause: string(o.Cause), NamesRetry: o.NamesRetry, LeftModel: o.LeftModel, OutputUnsent: o.OutputUnsent}
@@ -46,7 +46,7 @@ func decodeFacts(encoded []byte, t *sweeps.Trial) error {
 	if err := proto.Unmarshal(encoded, &facts); err != nil {
 		return fmt.Errorf("%w: %w", errCorrupt, err)
 	}
-	t.Unranked = sweeps.Unranked(facts.Unranked)
+	t.Unranked, t.PreviousUnranked = sweeps.Unranked(facts.Unranked), sweeps.Unranked(facts.PreviousUnranked)
 	t.Pruning.Kind = sweeps.StopKind(facts.StopKind)
 	outcomes := outcomesOf(t)
 	for i, f := range facts.Outcomes[:min(len(facts.Outcomes), len(outcomes))] {

@@ -38,7 +38,7 @@ func (sw *sweep) judgeOvertraining(now time.Time, t *sweeps.Trial, out sweeps.Ou
 // discardOvertrainedResult takes the result of a trial that has just finished out of the ranking, as a user's rerun or discard does.
 func (s *State) discardOvertrainedResult(sw *sweep, t *sweeps.Trial, verdict overtraining) {
 	t.Outcome.Cause, t.Outcome.Message = sweeps.CauseOvertrained, sweeps.CauseOvertrained.Message()
-	t.Unranked = sweeps.UnrankedOvertrained
+	t.SetUnranked(sweeps.UnrankedOvertrained)
 	warning := sweeps.Warning{
 		Kind:    sweeps.WarnOvertrained,
 		Problem: "is not ranked, because it loaded its checkpoint, and then trained for the full length again",

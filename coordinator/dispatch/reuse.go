@@ -21,6 +21,14 @@ func (s *State) reuseResult(sw *sweep, p sweeps.PlannedTrial, origin *sweeps.Tri
 	return t
 }
 
+// endReuse separates a trial that will have its own result from the one whose result it has reused, if any.
+func (sw *sweep) endReuse(t *sweeps.Trial) {
+	if t.IsReused() {
+		sw.ReusedTrials--
+		t.ReusedFrom = sweeps.Origin{}
+	}
+}
+
 // countFinishedWithoutReuse is how many of the sweep's trials finished by running. Reused results say
 // nothing about the present workers.
 func (sw *sweep) countFinishedWithoutReuse() int64 { return sw.Counts.Finished - sw.ReusedTrials }

@@ -97,7 +97,7 @@ func TestEveryFieldOfRecords(t *testing.T) {
 			return sweeps.Trial{}, err
 		}
 		return *got, nil
-	}, cmpopts.IgnoreFields(sweeps.Trial{}, "Suggested", "Why", "Origin", "Preemptions", "Silent", "Machines", "FreshAfter", "Pruning", "Trained", "Lineage", "Past"))
+	}, cmpopts.IgnoreFields(sweeps.Trial{}, "Suggested", "Why", "Origin", "Preemptions", "Silent", "Machines", "FreshAfter", "Pruning", "Trained", "Lineage", "Past", "PreviousUnranked"))
 	everyField(t, func(w *sweeps.WorkerStatus) (sweeps.WorkerStatus, error) {
 		return WorkerFromProto(overTheWire(t, WorkerToProto(*w), &pb.Worker{})), nil
 	}, cmpopts.IgnoreFields(sweeps.Worker{}, "Prefetch", "Burst", "GPUsUnknown", "OwnGPU", "Agent"), cmpopts.IgnoreFields(sweeps.WorkerStatus{}, "RunningByUser", "RunningTrials", "IsCordoned"))
