@@ -130,7 +130,7 @@ func (c *Coordinator) MeasuredSeries(sw *sweeps.Sweep, fn func(*sweeps.Trial, []
 	}
 	r := seriesReader{view: view, fn: fn, names: map[string]bool{}, wantsMore: true}
 	err = c.TrialsWithExtras(sw, Extras{AllMetrics: true}, func(t *sweeps.Trial, _ bool) bool {
-		for _, r.metric = range slices.Sorted(maps.Keys(t.Metrics)) {
+		for _, r.metric = range slices.Sorted(maps.Keys(t.Shown().Metrics)) {
 			if !r.read(t) {
 				return false
 			}

@@ -165,7 +165,7 @@ func (v View) locateValue(ref sweeps.AttemptRef, value float64, step int64, surv
 // ExplainResult shows the printed lines around the value by which a trial is ranked.
 func (c *Curves) ExplainResult(sw *sweeps.Sweep, file *spec.Spec, t *sweeps.Trial) ([]string, error) {
 	v := View{c: c, file: file}
-	if !v.hasPrintedResult(sw) || t.Metrics[file.Objective.Name].Count == 0 {
+	if !v.hasPrintedResult(sw) || t.Metrics[file.Objective.Name].Count == 0 || t.Unranked != "" {
 		return nil, nil
 	}
 	quote, err := v.quoteResultLine(sw, t, 3, v.surveyAttempt)

@@ -24,7 +24,7 @@ func nameRetriedCrash(out *sweeps.Outcome, crash sweeps.PastAttempt, endOfRetry 
 	if !crash.Outcome.NamesRetry {
 		out.Message += fmt.Sprintf(" (in attempt %d; its retry %s)", crash.Attempt, endOfRetry)
 	}
-	if crash.Outcome.Has(sweeps.CauseRecurring) {
+	if crash.Outcome.Has(sweeps.CauseRecurring) && out.Class == sweeps.ClassExit {
 		out.Cause = sweeps.CauseRecurring
 	}
 }

@@ -44,6 +44,9 @@ func TrialEnd(t *sweeps.Trial) string {
 	if t.Outcome.Class == sweeps.ClassStopped {
 		s = "it was stopped early" + place + ", and counts as finished"
 	}
+	if t.Unranked == sweeps.UnrankedPruned {
+		s += ", but is not ranked"
+	}
 	if t.Outcome.Message != "" {
 		s += ": " + t.Outcome.Message
 	}

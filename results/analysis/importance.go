@@ -318,7 +318,7 @@ func importanceSample(metric string, file *spec.Spec, rows []results.Row) (trial
 			}
 		case ok:
 			trials = append(trials, trialCost{row: r, cost: goal.Cost(value)})
-		case r.Class == sweeps.ClassDiverged || (reported && r.State == sweeps.TrialFinished):
+		case r.Class == sweeps.ClassDiverged || (reported && r.State == sweeps.TrialFinished && r.Unranked == ""):
 			trials = append(trials, trialCost{row: r, cost: math.Inf(1)})
 		}
 	}
