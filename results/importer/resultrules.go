@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"swath/sweeps"
+	"swath/sweeps/spec"
 )
 
 // An export has each trial's results and its curves, but not the sweep file, which may say that a result is the mean of the
@@ -15,7 +16,7 @@ import (
 
 // inferResultRules returns the rule of each metric of an export that does not count by its best value, and a warning for each
 // metric that follows no rule.
-func (t *table) inferResultRules(columns []column) (rules map[string]sweeps.Aggregation, notes []string) {
+func (t *table) inferResultRules(columns []column, goals []spec.RankingGoal) (rules map[string]sweeps.Aggregation, notes []string) {
 	if !t.exported {
 		return nil, nil
 	}
@@ -24,7 +25,7 @@ func (t *table) inferResultRules(columns []column) (rules map[string]sweeps.Aggr
 		if c.role != roleMetric {
 			continue
 		}
-		switch rule, ok := inferResultRule(t.exportedResults(columns, c)); {
+		switch rule, ok := inferResultRule(t.exportedResults(columns, c, goals)); {
 		case !ok:
 			notes = append(notes, fmt.Sprintf("the exported results of %s differ from its curves, and the curves are used\n"+
 				"hint: to keep the results without the curves, import the trials file alone", c.name))
@@ -37,16 +38,21 @@ func (t *table) inferResultRules(columns []column) (rules map[string]sweeps.Aggr
 
 // exportedResult is a metric of a finished trial, as it was exported.
 type exportedResult struct {
+	goal       sweeps.Goal // empty if it is not known
 	curve      []sweeps.Point
 	last, best float64
 	hasBest    bool // only objectives have a best value
 }
 
-func (t *table) exportedResults(columns []column, metric column) (found []exportedResult) {
+func (t *table) exportedResults(columns []column, metric column, goals []spec.RankingGoal) (found []exportedResult) {
+	var goal sweeps.Goal
+	if i := slices.IndexFunc(goals, func(g spec.RankingGoal) bool { return g.Metric == metric.name }); i >= 0 {
+		goal = goals[i].Goal
+	}
 	stateColumn := slices.IndexFunc(columns, func(c column) bool { return c.role == roleState })
 	bestColumn := slices.IndexFunc(columns, func(c column) bool { return c.role == roleBest && c.name == metric.name })
 	for i, row := range t.rows {
-		r := exportedResult{curve: t.curve(i, metric.unprefixedName)}
+		r := exportedResult{goal: goal, curve: t.curve(i, metric.unprefixedName)}
 		last, ok := asNumber(row[metric.index])
 		isUnfinished := stateColumn >= 0 && textOf(row[stateColumn]) != string(sweeps.TrialFinished)
 		if !ok || len(r.curve) == 0 || isUnfinished {
@@ -119,5 +125,7 @@ func (r exportedResult) matchesRule(rule sweeps.Aggregation) bool {
 		}
 	}
 	s = rule.Apply(s, r.curve)
-	return same(s.Last, r.last) && (!r.hasBest || same(s.Min, r.best) || same(s.Max, r.best))
+	// The last value of a curve that only gets worse is an extreme too, but not the best one.
+	isBest := (r.goal != sweeps.Maximize && same(s.Min, r.best)) || (r.goal != sweeps.Minimize && same(s.Max, r.best))
+	return same(s.Last, r.last) && (!r.hasBest || isBest)
 }

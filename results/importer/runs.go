@@ -114,12 +114,12 @@ func (o Options) sweepFromTable(t *table) (*Sweep, error) {
 		}
 	}
 	sweep.Notes = append(sweep.Notes, t.unreadableCellNotes(columns)...)
-	var notes []string
-	sweep.resultRules, notes = t.inferResultRules(columns)
-	sweep.Notes = append(sweep.Notes, notes...)
 
 	sweep.collectNames()
 	sweep.rules = t.rankingRules(columns, sweep)
+	var notes []string
+	sweep.resultRules, notes = t.inferResultRules(columns, sweep.rules.Goals)
+	sweep.Notes = append(sweep.Notes, notes...)
 	o.chooseObjective(sweep, t, columns, objective)
 	return sweep, nil
 }
@@ -168,6 +168,7 @@ func (t *table) trialOfRow(columns []column, row int) (sweeps.ImportedTrial, out
 	var last []sweeps.Point // points of metrics without a curve: the last value, and the best
 	step := 0.0
 	stopped := false
+	var withoutBest []string // objectives
 	for _, c := range columns {
 		cell := t.rows[row][c.index]
 		if cell == nil {
@@ -178,7 +179,7 @@ func (t *table) trialOfRow(columns []column, row int) (sweeps.ImportedTrial, out
 			trial.Params[c.name] = cell
 		case roleMetric, roleBest:
 			if best, ok := asNumber(cell); ok && c.role == roleBest && math.IsNaN(best) {
-				trial.Pruned = true
+				withoutBest = append(withoutBest, c.name)
 				continue
 			}
 			if curve := t.curve(row, c.unprefixedName); len(curve) > 0 {
@@ -234,6 +235,7 @@ func (t *table) trialOfRow(columns []column, row int) (sweeps.ImportedTrial, out
 		p.Step = int64(step)
 		trial.Points = append(trial.Points, p)
 	}
+	trial.Pruned = slices.ContainsFunc(trial.Points, func(p sweeps.Point) bool { return !math.IsNaN(p.Value) && slices.Contains(withoutBest, p.Metric) })
 	return trial, end
 }
 
