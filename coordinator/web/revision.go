@@ -21,7 +21,7 @@ type revision struct {
 func revisionOf(sw *sweeps.Sweep, annotations map[int64]sweeps.Annotation) revision {
 	checksum := func(values ...any) uint32 { return crc32.ChecksumIEEE(fmt.Appendln(nil, values...)) }
 	return revision{
-		Settings:    checksum(sw.ID, sw.Name, len(sw.Versions), len(sw.Reread), sw.MixAcceptedAt.UnixNano()),
+		Settings:    checksum(sw.ID, sw.Name, len(sw.Versions), sw.Remeasurements, sw.MixAcceptedAt.UnixNano()),
 		Annotations: checksum(annotations),
 		Progress:    checksum(sw.State, sw.Counts, sw.Ended.UnixNano()),
 	}

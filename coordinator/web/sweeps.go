@@ -58,7 +58,7 @@ type sweepSummary struct {
 	// PlannedTrials is the total if the sweep runs to its end, or -1 if that is not known. It is omitted unless a cancellation has lowered the total.
 	PlannedTrials int64 `json:"planned,omitempty"`
 	FileVersion   int   `json:"edition"`           // the version of the file, from 1
-	Rereads       int   `json:"rereads,omitempty"` // how often the results were read again from the trials' output
+	Rereads       int   `json:"rereads,omitempty"` // it grows when a reread or an edit changes results
 }
 
 // labels are what pages call parameters and metrics, and by which factor they multiply values.
@@ -81,7 +81,7 @@ func labelsOf(file *spec.Spec) labels {
 func summaryOf(st *sweeps.SweepStatus) sweepSummary {
 	s := sweepSummary{Sweep: apijson.FromSweep(st), WaitingTrials: st.Counts.Pending(), WorkDir: st.WorkDir, HasSnapshot: st.Code.Digest != ""}
 	s.MayHang = st.AllWarnings.Has(sweeps.WarnSilent)
-	s.FileVersion, s.Rereads = len(st.Versions)+1, len(st.Reread)
+	s.FileVersion, s.Rereads = len(st.Versions)+1, st.Remeasurements
 	age, ran := cmp.Or(st.Ended, time.Now()).Sub(st.Created), st.RunTime+st.EarlierRunTime
 	if ran == 0 && st.State.Terminal() && st.Counts.Finished > 0 { // an imported sweep has no run time
 		ran = age

@@ -86,7 +86,7 @@ func TestEveryFieldOfRecords(t *testing.T) {
 	}, cmpopts.IgnoreFields(sweeps.Sweep{}, "TargetReached", "ResumesPromotions", "MetricSource", "CountedLines", "PrintedResults", "Reread", "Yielding", "StoppingTrials", "ContinuedByDefault", "FilesVary", "PackageLists", "MixAcceptedAt"),
 		cmpopts.IgnoreFields(sweeps.Sweep{}, "Warnings", "GPUFaults", "SetAside", "Reading"), // they are sent as sentences
 		cmpopts.IgnoreFields(sweeps.Sweep{}, "PreparedWorkers", "Recovery", "AwaitsSearchResult", "TrialsWithoutObjective", "EarlierRunTime", "ClosedBySoftLimit", "HadSoftLimit",
-			"AddedByUser", "Cancellation", "ModelWatch", "Commands"), // only the coordinator reads them
+			"AddedByUser", "Cancellation", "ModelWatch", "Commands", "Remeasurements"), // only the coordinator reads them
 		cmpopts.IgnoreFields(sweeps.Code{}, "ManifestDigest", "NoSnapshotReason", "Size", "Dir", "Env", "Host", "EnvTime", "EnvInHome", "Commit", "Dirty", "Seed", "Sources"))
 	everyField(t, func(tr *sweeps.Trial) (sweeps.Trial, error) {
 		tr.State, tr.Outcome.Class = sweeps.TrialFailed, sweeps.ClassExit
