@@ -167,7 +167,10 @@ func (r *Row) IsStoppedEarly() bool {
 }
 
 // IsDiscarded is [sweeps.Trial.IsDiscarded].
-func (r *Row) IsDiscarded() bool { return r.State == sweeps.TrialCancelled && r.Unranked.IsDiscard() }
+func (r *Row) IsDiscarded() bool {
+	wasEmptied := sweeps.WasEmptied(r.State, r.Class, len(r.Metrics)) // Compatibility: needed for protocol 2.
+	return r.State == sweeps.TrialCancelled && (r.Unranked.IsDiscard() || wasEmptied)
+}
 
 // setNestedParam puts a parameter into its groups.
 func setNestedParam(params map[string]any, h columns.Head, v any) {

@@ -53,3 +53,9 @@ func (t *Trial) UnrankedByStop(defineByRun bool) Unranked {
 
 // IsDiscarded reports whether a user or swath has withdrawn the trial's result. The outcome is still that of an attempt that finished.
 func (t *Trial) IsDiscarded() bool { return t.State == TrialCancelled && t.Unranked.IsDiscard() }
+
+// WasEmptied reports whether a trial has the form in which earlier releases expressed a discard.
+// Compatibility: needed for data of releases up to 53458fa8.
+func WasEmptied(state TrialState, class Class, metrics int) bool {
+	return (state == TrialCancelled || state == TrialPending) && class.FinishesTrial() && metrics == 0
+}

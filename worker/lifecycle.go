@@ -233,6 +233,10 @@ func (l *lifecycle) finish(end exec.End) (published bool) {
 		return false
 	}
 	l.enterPhase(phaseEnded) // unless it was forgotten
+	// Compatibility: needed for protocol 2.
+	if why := l.stopOutcome; why != nil && why.Class == end.Outcome.Class { // such a keeper drops the cause
+		end.Outcome.Cause = why.Cause
+	}
 	l.end = &end
 	close(l.done)
 	wake(l.wakeReporter)

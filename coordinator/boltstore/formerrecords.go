@@ -27,7 +27,7 @@ func convertFormerFacts(t *sweeps.Trial) {
 	for _, s := range t.Metrics {
 		lacksBest = lacksBest || (math.IsNaN(s.Min) && !math.IsNaN(s.Last))
 	}
-	isEmptied := t.Outcome.Class.FinishesTrial() && len(t.Metrics) == 0 && (t.State == sweeps.TrialCancelled || t.State == sweeps.TrialPending)
+	isEmptied := sweeps.WasEmptied(t.State, t.Outcome.Class, len(t.Metrics))
 	switch {
 	case isEmptied && t.Outcome.Has(sweeps.CauseOvertrained):
 		t.Unranked = sweeps.UnrankedOvertrained

@@ -23,15 +23,17 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// TrialFacts ends the record of a trial. Each new field of a trial belongs here. The message is empty for most trials, which keeps scans fast.
+// TrialFacts ends the record of a trial. Each new field of a trial belongs here. A scan decodes a record in full if the message is not empty,
+// so measure it if most trials will have a new field.
 type TrialFacts struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Unranked string                 `protobuf:"bytes,1,opt,name=unranked,proto3" json:"unranked,omitempty"`
 	StopKind string                 `protobuf:"bytes,2,opt,name=stop_kind,json=stopKind,proto3" json:"stop_kind,omitempty"`
 	// outcomes belongs to the trial's outcome, then to those of its past attempts, and then to those of its machines. It omits empty ones at its end.
-	Outcomes      []*OutcomeFacts `protobuf:"bytes,3,rep,name=outcomes,proto3" json:"outcomes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Outcomes         []*OutcomeFacts `protobuf:"bytes,3,rep,name=outcomes,proto3" json:"outcomes,omitempty"`
+	PreviousUnranked string          `protobuf:"bytes,4,opt,name=previous_unranked,json=previousUnranked,proto3" json:"previous_unranked,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *TrialFacts) Reset() {
@@ -83,6 +85,13 @@ func (x *TrialFacts) GetOutcomes() []*OutcomeFacts {
 		return x.Outcomes
 	}
 	return nil
+}
+
+func (x *TrialFacts) GetPreviousUnranked() string {
+	if x != nil {
+		return x.PreviousUnranked
+	}
+	return ""
 }
 
 // OutcomeFacts has the fields of an outcome beside its class, exit code, message and hint.
@@ -158,12 +167,13 @@ var File_swath_store_v1_trial_proto protoreflect.FileDescriptor
 
 const file_swath_store_v1_trial_proto_rawDesc = "" +
 	"\n" +
-	"\x1aswath/store/v1/trial.proto\x12\x0eswath.store.v1\"\x7f\n" +
+	"\x1aswath/store/v1/trial.proto\x12\x0eswath.store.v1\"\xac\x01\n" +
 	"\n" +
 	"TrialFacts\x12\x1a\n" +
 	"\bunranked\x18\x01 \x01(\tR\bunranked\x12\x1b\n" +
 	"\tstop_kind\x18\x02 \x01(\tR\bstopKind\x128\n" +
-	"\boutcomes\x18\x03 \x03(\v2\x1c.swath.store.v1.OutcomeFactsR\boutcomes\"\x89\x01\n" +
+	"\boutcomes\x18\x03 \x03(\v2\x1c.swath.store.v1.OutcomeFactsR\boutcomes\x12+\n" +
+	"\x11previous_unranked\x18\x04 \x01(\tR\x10previousUnranked\"\x89\x01\n" +
 	"\fOutcomeFacts\x12\x14\n" +
 	"\x05cause\x18\x01 \x01(\tR\x05cause\x12\x1f\n" +
 	"\vnames_retry\x18\x02 \x01(\bR\n" +
