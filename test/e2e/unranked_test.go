@@ -3,7 +3,9 @@
 package e2e_test
 
 import (
+	"io"
 	"math/rand/v2"
+	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -51,6 +53,9 @@ func TestNoCommandRanksAnUnrankedTrial(t *testing.T) {
 			for _, index := range sweep.finished {
 				commands = append(commands, []string{"discard", index})
 			}
+			if sweep.name != "spoiled" { // its cancellation would end the trials that wait
+				commands = append(commands, []string{"rerun", sweep.finished[0]})
+			}
 			for _, format := range []string{"csv", "parquet", "directory"} {
 				commands = append(commands, []string{"export", format})
 			}
@@ -71,6 +76,13 @@ func TestNoCommandRanksAnUnrankedTrial(t *testing.T) {
 					p.swath("discard", sweep.name+"/"+command[1])
 					p.swath("reread", sweep.name)
 					p.swath("discard", sweep.name+"/"+command[1], "--undo")
+				case "rerun": // no worker takes the trial
+					coordinator, _ := harness.StartCoordinator(t, home)
+					p.swath("discard", sweep.name+"/"+command[1])
+					p.swath("rerun", sweep.name+"/"+command[1])
+					p.swath("cancel", sweep.name)
+					p.swath("discard", sweep.name+"/"+command[1], "--undo")
+					coordinator.Stop()
 				case "export":
 					to, copyName := filepath.Join(t.TempDir(), "trials."+command[1]), "from-"+command[1]
 					if command[1] == "directory" {
@@ -79,6 +91,10 @@ func TestNoCommandRanksAnUnrankedTrial(t *testing.T) {
 						p.swath("export", sweep.name, "-o", to)
 					}
 					p.swath("import", to, "--name", copyName)
+					for _, index := range sweep.finished {
+						p.swath("discard", copyName+"/"+index)
+						p.swath("discard", copyName+"/"+index, "--undo")
+					}
 					if got, table := standings(copyName); got != sweep.winner && got != winner {
 						t.Errorf("the import of %s has the winner %q, with\n%s", command[1], got, table)
 					}
@@ -110,4 +126,62 @@ func TestNoCommandRanksAnUnrankedTrial(t *testing.T) {
 			check(t, home)
 		})
 	}
+}
+
+const twoMetrics = `name: s
+method: grid
+metric: {name: acc, goal: maximize}
+parameters: {x: {values: [1, 2, 3]}}
+command: [sh, -c, 'echo "acc=$1"; echo "real=0.$((10 - $1))"', sh, '${x}']
+`
+
+func TestEveryRereadReachesDiscardedTrialsAndTheHTTPAPI(t *testing.T) {
+	t.Parallel()
+	p := editedProject{t, sweepIn(t, map[string]string{"s.yaml": twoMetrics}), t.TempDir()}
+	p.swath("run", p.file)
+	dashboard := harness.ReserveAddress(t)
+	harness.StartCoordinator(t, p.home, "--http", dashboard)
+	wantWinner := func(index string) {
+		t.Helper()
+		p.swath("best", "s", "--json").WantStdout(t, `"best_trial":`+index+",")
+		response, err := http.Get("http://" + dashboard + "/api/sweeps/s/best")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer response.Body.Close()
+		if body, _ := io.ReadAll(response.Body); !strings.Contains(string(body), `"best_trial":`+index+",") {
+			t.Errorf("the HTTP API does not name trial %s: %s", index, body)
+		}
+	}
+	p.swath("reread", "s", "--metrics", "real")
+	wantWinner("2")
+	p.swath("discard", "s/2")
+	p.swath("reread", "s", "--metrics", "acc=real=([0-9.]+)")
+	p.swath("discard", "s/2", "--undo")
+	wantWinner("0")
+}
+
+func TestARerunOfADiscardedTrialEndsItsReuse(t *testing.T) {
+	t.Parallel()
+	p := editedProject{t, sweepIn(t, map[string]string{"s.yaml": twoMetrics}), t.TempDir()}
+	p.swath("run", p.file)
+	p.swath("run", p.file, "--name", "again", "--reuse")
+	p.swath("discard", "again/0")
+	p.swath("rerun", "again/0")
+	p.swath("results", "again", "--columns", "index,reused_from", "--format", "csv").WantStdout(t, "\n0,\n", "\n1,s/1#1\n")
+}
+
+func TestAnImportRanksByTheLastValuesIfItsExportDid(t *testing.T) {
+	t.Parallel()
+	p := editedProject{t, sweepIn(t, map[string]string{"s.yaml": `name: s
+method: grid
+metric: {name: acc, goal: maximize, last: 1}
+parameters: {x: {values: [1, 2]}}
+command: [sh, -c, 'echo "step=1 acc=0.$((5 + $1))"; echo "step=2 acc=0.$((5 - $1))"', sh, '${x}']
+`}), t.TempDir()}
+	p.swath("run", p.file)
+	exported := filepath.Join(t.TempDir(), "exported")
+	p.swath("export", "s", "-o", exported)
+	p.swath("import", exported, "--name", "copy")
+	p.swath("best", "copy", "--json").WantStdout(t, `"best_trial":0,`)
 }
