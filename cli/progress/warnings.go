@@ -49,7 +49,7 @@ func lacksValue(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, o 
 	keepSearching := func(t *sweeps.Trial) bool {
 		s, has := t.Metrics[o.Name]
 		v, _ := s.Best(o.Goal)
-		found = has && isFinite(v)
+		found = has && !sweeps.IsDiverged(v)
 		return !found
 	}
 	// Trial 0 usually has a value, which saves sorting a large sweep.
@@ -61,8 +61,6 @@ func lacksValue(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, o 
 	}
 	return cl.Trials(ctx, string(st.ID), keepSearching) == nil && !found
 }
-
-func isFinite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
 
 // MissingMetricWarnings warns about each objective and constrained metric of which a sweep has ended without a value. The client checks that,
 // because it may have to read all trials.

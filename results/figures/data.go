@@ -157,10 +157,8 @@ func (d Data) reportedValue(r *results.Row) (v float64, ok bool) {
 	if d.goal() == "" || (r.IsStoppedEarly() && math.IsNaN(v)) { // a pruned trial of a define-by-run sweep has no best value
 		v, ok = r.Metrics[d.Metric]
 	}
-	return v, ok && isFinite(v)
+	return v, ok && !sweeps.IsDiverged(v)
 }
-
-func isFinite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
 
 // CurveGroupParams returns the parameters by which Curves should group trials, so that readers can distinguish the curves. In a grid of many
 // configurations, it is the most important parameter. Otherwise it is none, which gives a curve for each configuration: a mean over
@@ -365,7 +363,7 @@ func isLogSpaced(numbers []float64) bool {
 // needsLogScale reports whether a metric needs a logarithmic scale: small values are good, all are positive, and they
 // span three decades.
 func (d Data) needsLogScale(values []float64) bool {
-	values = slices.DeleteFunc(slices.Clone(values), func(v float64) bool { return !isFinite(v) })
+	values = slices.DeleteFunc(slices.Clone(values), func(v float64) bool { return sweeps.IsDiverged(v) })
 	return !d.isMaximized() && len(values) > 0 && slices.Min(values) > 0 && slices.Max(values)/slices.Min(values) >= 1000
 }
 

@@ -105,13 +105,13 @@ func trialsForMean(rows []*results.Row, points map[int64][]plot.Point) (kept []*
 	}
 	dropUnlessAll(func(r *results.Row) bool { return r.State != sweeps.TrialFinished })
 	all := len(kept)
-	dropUnlessAll(func(r *results.Row) bool { c := points[r.Index]; return !isFinite(c[len(c)-1].Y) })
+	dropUnlessAll(func(r *results.Row) bool { c := points[r.Index]; return sweeps.IsDiverged(c[len(c)-1].Y) })
 	dropUnlessAll((*results.Row).IsStoppedEarly)
 	ends := map[int64]float64{}
 	longest := 0.0
 	for _, r := range kept {
 		for _, p := range points[r.Index] {
-			if isFinite(p.Y) {
+			if !sweeps.IsDiverged(p.Y) {
 				ends[r.Index] = p.X
 			}
 		}
