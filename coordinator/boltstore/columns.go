@@ -284,8 +284,8 @@ func (s *batchScanner) addTrialRecord(tx *bbolt.Tx, number uint32, index int64, 
 	return nil
 }
 
-// addEndedTrial is a shortcut for nearly all records, without allocations. It adds what columns.Builder.Add would, unless the trial has not
-// ended, is reused, has TrialFacts, or may get some in a conversion.
+// addEndedTrial is a shortcut for nearly all records, without allocations. It adds what columns.Builder.Add would, if the trial has ended
+// after one attempt of its own on one machine, and neither has TrialFacts nor may get some in a conversion.
 func (s *batchScanner) addEndedTrial(tx *bbolt.Tx, number uint32, index int64, record []byte) (isAdded bool, err error) {
 	version, c := cursor(record).uvarint()
 	id, c := c.sizedBytes()
@@ -336,13 +336,16 @@ func (s *batchScanner) addEndedTrial(tx *bbolt.Tx, number uint32, index int64, r
 	d.sizedBytes() // Why
 	d.varint()     // Preemptions
 	run := d.sizedBytes()
-	for range d.elementCount() {
-		skipPastAttempt(d)
+	if hasPastAttempts := d.uvarint() > 0; hasPastAttempts {
+		return false, nil
 	}
 	parent, hasLineage := index, d.bool()
 	if hasLineage {
 		d.varint() // Lineage.First
 		parent = d.varint()
+	}
+	if hasMachines := d.uvarint() > 0; hasMachines {
+		return false, nil
 	}
 	skipToOrigin(d, checkpoints)
 	origin := d.sizedBytes()
@@ -381,15 +384,8 @@ func (s *batchScanner) addEndedTrial(tx *bbolt.Tx, number uint32, index int64, r
 	return true, b.SetParamsJSON(params)
 }
 
-// skipToOrigin skips the fields between the lineage and the origin.
+// skipToOrigin skips the fields between the machines and the origin.
 func skipToOrigin(d *decoder, checkpoints int) {
-	for range d.elementCount() { // Machines
-		d.sizedBytes() // Worker
-		d.sizedBytes() // Name
-		d.varint()     // Port
-		d.time()       // Ended
-		skipOutcome(d)
-	}
 	d.varint()                       // Trained
 	d.bytes(2 * uint64(checkpoints)) // Tentative, Failed
 	d.sizedBytes()                   // Suggested
@@ -398,22 +394,6 @@ func skipToOrigin(d *decoder, checkpoints int) {
 	d.bool()                         // formerly Pruning.Audit
 	d.sizedBytes()                   // Pruning.Stop
 	d.varint()                       // Pruning.Values
-}
-
-func skipPastAttempt(d *decoder) {
-	d.varint()     // Attempt
-	d.sizedBytes() // WorkerName
-	d.time()       // Started
-	d.time()       // Ended
-	skipOutcome(d)
-	d.sizedBytes() // Run
-}
-
-func skipOutcome(d *decoder) {
-	d.sizedBytes() // Class
-	d.varint()     // ExitCode
-	d.sizedBytes() // Message
-	d.sizedBytes() // Hint
 }
 
 func skipCheckpoint(d *decoder) {
