@@ -3,7 +3,6 @@ package progress
 import (
 	"context"
 	"fmt"
-	"math"
 	"strings"
 
 	"swath/cli/home"

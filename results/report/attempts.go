@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"swath/internal/plural"
 	"swath/sweeps"
 )
 
@@ -94,7 +93,7 @@ func (e *earlierAttempts) sentence() string {
 	if e.count == 0 {
 		return ""
 	}
-	text := plural.Count(e.count, "earlier attempt")
+	text := pluralize(e.count, "earlier attempt")
 	var ends []string
 	for _, class := range e.classes.names {
 		ends = append(ends, fmt.Sprintf("%d %s", e.classes.count[class], class))
@@ -103,7 +102,7 @@ func (e *earlierAttempts) sentence() string {
 		text += " (" + strings.Join(ends, ", ") + ")"
 	}
 	if e.untimedCount > 0 {
-		return fmt.Sprintf("%s: trial times exclude %s of unknown length", text, plural.Count(e.untimedCount, "attempt"))
+		return fmt.Sprintf("%s: trial times exclude %s of unknown length", text, pluralize(e.untimedCount, "attempt"))
 	}
 	return text + ": trial times include all attempts"
 }

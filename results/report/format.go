@@ -4,9 +4,15 @@ import (
 	"fmt"
 	"strings"
 	"time"
-
-	"swath/internal/plural"
 )
+
+// pluralize counts things: 1 trial, 2 trials.
+func pluralize[N int | int64 | float64](n N, unit string) string {
+	if n == 1 {
+		return "1 " + unit
+	}
+	return fmt.Sprintf("%v %ss", n, unit)
+}
 
 // formatDuration formats a duration, with about three digits. No line can break before a unit.
 func formatDuration(d time.Duration) string {
@@ -61,7 +67,7 @@ func (t *tally) text(unit string) string {
 	}
 	var parts []string
 	for _, name := range t.names[:min(len(t.names), maxNames)] {
-		parts = append(parts, fmt.Sprintf("%s (%s)", name, plural.Count(t.count[name], unit)))
+		parts = append(parts, fmt.Sprintf("%s (%s)", name, pluralize(t.count[name], unit)))
 	}
 	if left := len(t.names) - maxNames; left > 0 {
 		parts = append(parts, fmt.Sprintf("and %d more", left))

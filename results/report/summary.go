@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"swath/internal/plural"
 	"swath/results"
 	"swath/results/analysis"
 	"swath/sweeps"
@@ -25,9 +24,9 @@ func (s *Sweep) scope() (list []string) {
 		total = s.plannedTrials()
 	}
 	completed := s.Counts.Finished + s.Counts.Failed
-	progress := plural.Count(completed, "trial")
+	progress := pluralize(completed, "trial")
 	if total >= 0 {
-		progress = fmt.Sprintf("%d of %s", completed, plural.Count(total, "trial"))
+		progress = fmt.Sprintf("%d of %s", completed, pluralize(total, "trial"))
 	}
 	switch {
 	case s.File.OutOfTime(s.Sweep):
@@ -69,7 +68,7 @@ func (s *Sweep) headline(winner string) string {
 	case finished == 0:
 		return "No trial has finished yet."
 	case s.data.Metric == "":
-		return fmt.Sprintf("%s finished, and reported no metric.", plural.Count(finished, "trial"))
+		return fmt.Sprintf("%s finished, and reported no metric.", pluralize(finished, "trial"))
 	case scores != "" && s.Total == 1:
 		return scores
 	case s.HasMixedResults():
@@ -80,7 +79,7 @@ func (s *Sweep) headline(winner string) string {
 	case s.labeledConclusion.Answer == "" && s.conclusion.AllStoppedEarly:
 		return "No trial has a result, because all that finished were stopped early."
 	case s.labeledConclusion.Answer == "":
-		return fmt.Sprintf("%s finished, but none has a finite value of %s.", plural.Count(finished, "trial"), s.data.Metric)
+		return fmt.Sprintf("%s finished, but none has a finite value of %s.", pluralize(finished, "trial"), s.data.Metric)
 	}
 	return winner
 }
