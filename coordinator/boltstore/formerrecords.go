@@ -27,14 +27,14 @@ func convertFormerFacts(t *sweeps.Trial) {
 	for _, s := range t.Metrics {
 		lacksBest = lacksBest || (math.IsNaN(s.Min) && !math.IsNaN(s.Last))
 	}
-	isEmptied := sweeps.WasEmptied(t.State, t.Outcome.Class, len(t.Metrics))
-	switch {
+	t.Unranked = t.UnrankedByStop(lacksBest || t.Suggested != "") // only a define-by-run trial has suggestions
+	switch isEmptied := sweeps.WasEmptied(t.State, t.Outcome.Class, len(t.Metrics)); {
+	case t.State == sweeps.TrialRunning: // its outcome is that of an earlier attempt
+		t.Unranked = ""
 	case isEmptied && t.Outcome.Has(sweeps.CauseOvertrained):
-		t.Unranked = sweeps.UnrankedOvertrained
+		t.SetUnranked(sweeps.UnrankedOvertrained)
 	case isEmptied:
-		t.Unranked = sweeps.UnrankedDiscarded
-	case t.State == sweeps.TrialFinished: // only a define-by-run trial has suggestions
-		t.Unranked = t.UnrankedByStop(lacksBest || t.Suggested != "")
+		t.SetUnranked(sweeps.UnrankedDiscarded)
 	}
 }
 
