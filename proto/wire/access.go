@@ -22,19 +22,13 @@ func (c *Client) CreateToken(ctx context.Context, t sweeps.JoinToken, life time.
 // TokensAndMembers lists tokens and members.
 func (c *Client) TokensAndMembers(ctx context.Context) ([]sweeps.JoinToken, []sweeps.Member, error) {
 	r, err := c.access.ListAccess(ctx, &pb.ListAccessRequest{})
-	if err != nil {
-		return nil, nil, c.translateError(err)
-	}
-	return ConvertAll(r.GetTokens(), joinTokenFromProto), ConvertAll(r.GetMembers(), memberFromProto), nil
+	return ConvertAll(r.GetTokens(), joinTokenFromProto), ConvertAll(r.GetMembers(), memberFromProto), c.translateError(err)
 }
 
 // Revoke revokes tokens and members, by id or name, and returns them.
 func (c *Client) Revoke(ctx context.Context, name string) ([]sweeps.JoinToken, []sweeps.Member, error) {
 	r, err := c.access.Revoke(ctx, &pb.RevokeRequest{Name: name})
-	if err != nil {
-		return nil, nil, c.translateError(err)
-	}
-	return ConvertAll(r.GetTokens(), joinTokenFromProto), ConvertAll(r.GetMembers(), memberFromProto), nil
+	return ConvertAll(r.GetTokens(), joinTokenFromProto), ConvertAll(r.GetMembers(), memberFromProto), c.translateError(err)
 }
 
 // Dashboard returns the dashboard's address, which is empty if there is none. If the dashboard listens on all interfaces, the address has

@@ -27,10 +27,7 @@ func AuditEntryFromProto(p *pb.Act) sweeps.AuditEntry {
 // AuditLog returns the audit log of a sweep, or the whole log if the name is empty, newest first.
 func (c *Client) AuditLog(ctx context.Context, nameOrID string, limit int) ([]sweeps.AuditEntry, error) {
 	r, err := c.sweeps.ListActs(ctx, &pb.ListActsRequest{Sweep: nameOrID, Most: int32(limit)})
-	if err != nil {
-		return nil, c.translateError(err)
-	}
-	return ConvertAll(r.GetActs(), AuditEntryFromProto), nil
+	return ConvertAll(r.GetActs(), AuditEntryFromProto), c.translateError(err)
 }
 
 // userKey is the metadata in which a client names its user. The suffix lets the name have letters of any script.

@@ -72,10 +72,7 @@ func (c *Client) ReportFiles(ctx context.Context, r sweeps.FileReport) (sweeps.F
 // UnsentCheckpoints lists the checkpoints of a sweep that are only on workers; or those of a trial, if trial is not empty.
 func (c *Client) UnsentCheckpoints(ctx context.Context, sweep, trial string) ([]sweeps.UnsentCheckpoint, error) {
 	r, err := c.checkpoints.ListCheckpoints(ctx, &pb.ListCheckpointsRequest{Sweep: sweep, Trial: trial})
-	if err != nil {
-		return nil, c.translateError(err)
-	}
-	return ConvertAll(r.GetUnsent(), unsentFromProto), nil
+	return ConvertAll(r.GetUnsent(), unsentFromProto), c.translateError(err)
 }
 
 // Clean deletes the checkpoints or artifacts of a sweep that has ended, and keeps its results.

@@ -31,8 +31,5 @@ func UserUsageFromProto(p *pb.PersonUsage) sweeps.UserUsage {
 // UserUsage returns what each user uses, and used in a span of days; see sweeps.FirstDay.
 func (c *Client) UserUsage(ctx context.Context, span string) ([]sweeps.UserUsage, error) {
 	r, err := c.sweeps.ListPeople(ctx, &pb.ListPeopleRequest{Span: span})
-	if err != nil {
-		return nil, c.translateError(err)
-	}
-	return ConvertAll(r.GetPeople(), UserUsageFromProto), nil
+	return ConvertAll(r.GetPeople(), UserUsageFromProto), c.translateError(err)
 }
