@@ -232,11 +232,8 @@ func (l *lifecycle) finish(end exec.End) (published bool) {
 	if l.phase == phaseReturned {
 		return false
 	}
-	l.enterPhase(phaseEnded) // unless it was forgotten
-	// Compatibility: needed for protocol 2.
-	if why := l.stopOutcome; why != nil && why.Class == end.Outcome.Class { // such a keeper drops the cause
-		end.Outcome.Cause = why.Cause
-	}
+	l.enterPhase(phaseEnded)        // unless it was forgotten
+	end.Outcome.ConvertFormerText() // Compatibility: needed for protocol 2.
 	l.end = &end
 	close(l.done)
 	wake(l.wakeReporter)
