@@ -34,9 +34,3 @@ func (c *Curves) dropUncountedResult(ref sweeps.AttemptRef, out *sweeps.Outcome)
 	}
 	return c.appendPoints(ref, []sweeps.Point{none})
 }
-
-// wasStoppedUncounted reports whether dropUncountedResult has taken the result of a stopped trial.
-func wasStoppedUncounted(t *sweeps.Trial, objective string) bool {
-	result := t.Metrics[objective]
-	return t.Outcome.Class == sweeps.ClassStopped && isSingleNaN(result)
-}
