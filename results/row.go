@@ -166,7 +166,7 @@ func (r *Row) IsStoppedEarly() bool {
 	return r.State == sweeps.TrialFinished && r.Class == sweeps.ClassStopped
 }
 
-// IsDiscarded is [sweeps.Trial.IsDiscarded].
+// IsDiscarded reports whether a user or swath has withdrawn the trial's result; see [sweeps.Trial.IsDiscarded].
 func (r *Row) IsDiscarded() bool {
 	wasEmptied := sweeps.WasEmptied(r.State, r.Class, len(r.Metrics)) // Compatibility: needed for protocol 2.
 	return r.State == sweeps.TrialCancelled && (r.Unranked.IsDiscard() || wasEmptied)

@@ -40,6 +40,7 @@
 //   - ColumnsErrorPrefix, ParsePreparation, commandLabel, SelfCheckFailed and OutdatedJobReason are needed
 //     because only text arrives from the other process.
 //   - [Warning.WithFactsFromText] reads the warnings of earlier releases, which have no fields for their facts.
+//   - [ErrorKind] groups errors by their text, and an import finds [CauseRecurring] there, because exports have no column for it.
 //   - tabular.Wrap, unwrappedLine, and code that trims a prefix to compose a message change only the layout.
 //   - In the dashboard, withoutRepetitions hides the lines of `swath explain` that a trial's page shows elsewhere.
 //   - In Python, CALL_TERMS and the searches of trial logs for "swath warning:" and "in _load" adapt messages for a caller without a sweep file.

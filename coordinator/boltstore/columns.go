@@ -358,7 +358,7 @@ func (s *batchScanner) addEndedTrial(tx *bbolt.Tx, number uint32, index int64, r
 		d.bytes(uint64(checkpoints)) // ValuePairing
 	}
 	if hasFacts := !lacksFacts && len(d.sizedBytes()) > 0; hasFacts || d.err != nil {
-		return false, nil // readTrial reports the error
+		return false, d.err
 	}
 	if string(run) != s.run {
 		known := &sweeps.Provenance{}

@@ -363,7 +363,7 @@ func isLogSpaced(numbers []float64) bool {
 // needsLogScale reports whether a metric needs a logarithmic scale: small values are good, all are positive, and they
 // span three decades.
 func (d Data) needsLogScale(values []float64) bool {
-	values = slices.DeleteFunc(slices.Clone(values), func(v float64) bool { return sweeps.IsDiverged(v) })
+	values = slices.DeleteFunc(slices.Clone(values), sweeps.IsDiverged)
 	return !d.isMaximized() && len(values) > 0 && slices.Min(values) > 0 && slices.Max(values)/slices.Min(values) >= 1000
 }
 
