@@ -78,8 +78,5 @@ func (c *Client) UnsentCheckpoints(ctx context.Context, sweep, trial string) ([]
 // Clean deletes the checkpoints or artifacts of a sweep that has ended, and keeps its results.
 func (c *Client) Clean(ctx context.Context, nameOrID string, what sweeps.CleanRequest) (sweeps.CleanResult, error) {
 	r, err := c.sweeps.CleanSweep(ctx, &pb.CleanSweepRequest{Sweep: nameOrID, Checkpoints: what.Checkpoints, Artifacts: what.Artifacts, DryRun: what.DryRun})
-	if err != nil {
-		return sweeps.CleanResult{}, c.translateError(err)
-	}
-	return sweeps.CleanResult{Checkpoints: r.GetCheckpoints(), Artifacts: r.GetArtifacts(), UnsentBytes: r.GetUnsent(), ReusedBy: r.GetReusedBy()}, nil
+	return sweeps.CleanResult{Checkpoints: r.GetCheckpoints(), Artifacts: r.GetArtifacts(), UnsentBytes: r.GetUnsent(), ReusedBy: r.GetReusedBy()}, c.translateError(err)
 }
