@@ -27,3 +27,20 @@ parameters: {x: {values: [hangs, prints]}}
 		t.Errorf("the results are\n%s", o.Out)
 	}
 }
+
+func TestSilenceDuringTheGraceOfATimeoutCompletesNoTrial(t *testing.T) {
+	t.Parallel()
+	p := editedProject{t, sweepIn(t, map[string]string{"s.yaml": `name: s
+method: grid
+max_concurrent_trials: 1
+metric: {name: loss, goal: minimize}
+timeout: 6s
+silence_timeout: 8s
+grace: 6s
+retries: 0
+parameters: {x: {values: [0, 1]}}
+command: [sh, -c, 'trap "" TERM; echo "step=1 loss=0.$((5 - $1))"; sleep $((60 * $1))', sh, '${x}']
+`}), t.TempDir()}
+	harness.RunInProcess(t, "run", p.file, "--home", p.home) // trial 1 fails
+	p.swath("results", "s", "--columns", "index,state,class", "--format", "csv").WantStdout(t, "\n0,finished,ok\n1,failed,timeout\n")
+}
