@@ -119,6 +119,7 @@ nav:
       - reference/environment.md
       - reference/exit-codes.md
       - reference/warnings.md
+      - reference/changes.md
       - reference/api.md
       - reference/python.md
       - reference/trainers.md

@@ -40,6 +40,7 @@ func TestReference(t *testing.T) {
 		{"scripting", "Scripts and coding agents", "cli/topics/scripting.txt", (*page).scripting},
 		{"exit-codes", "Exit codes", "cli/app/exit.go", (*page).exitCodes},
 		{"warnings", "Warnings", "sweeps/warningkind.go", (*page).warnings},
+		{"changes", "Changes of a project", "sweeps/changetable.go", (*page).changes},
 		{"python", "Python API", "the docstrings in python/swath/", (*page).python},
 		{"trainers", "Built-in trainers", "the parameters and metrics in trainer/", (*page).trainers},
 		{"trainer-protocol", "Trainer protocol", "trainer/protocol/doc.go", (*page).trainerProtocol},
@@ -582,6 +583,25 @@ func (p *page) trainers() {
 		p.add("### " + name + " metrics")
 		p.table(metrics, "Metric", "Description")
 	}
+}
+
+func (p *page) changes() {
+	p.add("This table says what swath does if your project has changed since the trials of a sweep ran, and you add trials to their results. To start anew means " +
+		"that `swath run` starts a new sweep, and that `reuse` trains the configuration again. [Change tracking](../how-it-works/change-tracking.md) " +
+		"says how each change is found, and when the winner is withheld.")
+	head := []string{"What has changed"}
+	for _, action := range sweeps.Actions {
+		head = append(head, string(action))
+	}
+	var rows [][]string
+	for _, r := range sweeps.ChangeTable {
+		row := []string{string(r.Kind)}
+		for _, verdict := range r.Verdicts {
+			row = append(row, string(verdict))
+		}
+		rows = append(rows, row)
+	}
+	p.table(rows, head...)
 }
 
 func (p *page) warnings() {

@@ -169,6 +169,17 @@ func (c *Coordinator) lacksModel(t *sweeps.Trial, file *spec.Spec) bool {
 	return err == nil && other.Index == t.Index
 }
 
+// storesWinningModels reports whether the trials of a sweep have checkpoints, and its winners are no exception. A worker stores only some of the
+// models that are saved in the project.
+func (c *Coordinator) storesWinningModels(sw *sweeps.Sweep) bool {
+	if !c.savesModels(sw) {
+		return false
+	}
+	indices, _ := c.winningTrials(sw) // after an error, no winner is known to lack one
+	trials, _ := c.TrialsAt(sw.ID, indices)
+	return !slices.ContainsFunc(trials, func(t *sweeps.Trial) bool { return len(t.Checkpoints) == 0 })
+}
+
 // savesModels reports whether one of a sweep's first trials has saved a checkpoint. It spares other sweeps a ranking for each status.
 func (c *Coordinator) savesModels(sw *sweeps.Sweep) (saves bool) {
 	finished := 0

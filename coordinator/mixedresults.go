@@ -2,18 +2,19 @@ package coordinator
 
 import (
 	"context"
+	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"swath/coordinator/dispatch"
+	"swath/internal/plural"
 	"swath/internal/shell"
 	"swath/sweeps"
 )
 
 // A sweep has no winner while its results mix versions that changed behind the user's back. A user who fixes something, and then reruns,
-// resumes or extends the sweep, has asked for the new version. So the user's commands divide the attempts into periods, and only a mix within
-// one period withholds the winner.
+// resumes or extends the sweep, has asked for the new version. So the user's commands divide the attempts into periods. Any mix within one
+// period withholds the winner, and one between periods only if the winner itself may have profited from it.
 
 // HasMixedResults is [sweeps.SweepStatus.HasMixedResults], without the cost of a whole status.
 func (c *Coordinator) HasMixedResults(sw *sweeps.Sweep) bool {
@@ -22,10 +23,11 @@ func (c *Coordinator) HasMixedResults(sw *sweeps.Sweep) bool {
 
 // withheldWinnerWarning returns the warning that withholds the winner, if the results need one. changes are the warnings that name the
 // outdated trials.
-func withheldWinnerWarning(sw *sweeps.Sweep, states []sweeps.CodeState, changes sweeps.Warnings) sweeps.Warnings {
-	mayMixCode := changes.Has(sweeps.WarnCodeChanged) && sw.Warnings.Has(sweeps.WarnEditApplied)
-	mayMix := mayMixCode || changes.Has(sweeps.WarnDataChanged) || changes.Has(sweeps.WarnPackages)
-	if !mayMix || sw.Counts.Finished+sw.Counts.Running < 2 {
+func withheldWinnerWarning(sw *sweeps.Sweep, states []sweeps.CodeState, changes sweeps.Warnings, findWinners func(*sweeps.Sweep) ([]int64, error)) sweeps.Warnings {
+	mayMix := slices.ContainsFunc(changes.Changes(), func(change sweeps.Change) bool {
+		return sweeps.VerdictOn(change.Kind, sweeps.ActionCommand) == sweeps.VerdictWithhold
+	})
+	if (!mayMix && !sw.Warnings.Has(sweeps.WarnOldCode)) || sw.Counts.Finished+sw.Counts.Running < 2 {
 		return nil
 	}
 	periodStarts := []time.Time{sw.MixAcceptedAt}
@@ -34,26 +36,62 @@ func withheldWinnerWarning(sw *sweeps.Sweep, states []sweeps.CodeState, changes 
 			periodStarts = append(periodStarts, at)
 		}
 	}
+	states = withStartVersions(states)
 	var causes []string
 	var until time.Time
 	for _, from := range slices.Backward(periodStarts) {
-		found := sweeps.CompareCode(withStartVersions(onlyStartedBetween(states, from, until)))
+		causes = append(causes, mixedSubjects(onlyStartedBetween(states, from, until), sw.Warnings.Has(sweeps.WarnEditApplied))...)
 		until = from
-		if mayMixCode && len(found.Version.Trials) > 0 {
-			causes = append(causes, "the code")
-		}
-		if found.HasOtherContent {
-			causes = append(causes, "the data")
-		}
-		if len(found.Packages.Trials) > 0 {
-			causes = append(causes, "an imported package")
+	}
+	if causes != nil {
+		return withholdWinner(sw, plural.List(slices.Compact(slices.Sorted(slices.Values(causes))))+" changed while the sweep ran")
+	}
+	winners, _ := findWinners(sw) // without a ranking, there is no winner to withhold
+	for _, winner := range winners {
+		if reason := describeAdvantage(sw, states, periodStarts, winner); reason != "" {
+			return withholdWinner(sw, fmt.Sprintf("the leading trial, %d, %s", winner, reason))
 		}
 	}
-	if causes == nil {
-		return nil
+	return nil
+}
+
+// mixedSubjects names what differs between the results among some states. The code counts only if withCode is set.
+func mixedSubjects(states []sweeps.CodeState, withCode bool) (subjects []string) {
+	found := sweeps.CompareCode(states)
+	for subject, isMixed := range map[string]bool{
+		"the code": withCode && len(found.Version.Trials) > 0, "an input file": len(found.Inputs.Trials) > 0,
+		"the data": found.HasOtherContent, "an imported package": len(found.Packages.Trials) > 0,
+	} {
+		if isMixed {
+			subjects = append(subjects, subject)
+		}
 	}
-	slices.Sort(causes)
-	return withholdWinner(sw, strings.Join(slices.Compact(causes), " and ")+" changed while the sweep ran")
+	return slices.Sorted(slices.Values(subjects))
+}
+
+// describeAdvantage says how a winner differs from the results before the user's command; empty if it does not, or if the user has accepted that.
+func describeAdvantage(sw *sweeps.Sweep, states []sweeps.CodeState, periodStarts []time.Time, winner int64) string {
+	i := slices.IndexFunc(states, func(s sweeps.CodeState) bool { return s.Trial == winner && s.Use == sweeps.StateResult })
+	if i < 0 || !states[i].Started.After(sw.MixAcceptedAt) {
+		return ""
+	}
+	if sw.Warnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnOldCode }).MayAffectResultOf(winner) {
+		return "resumed from a checkpoint of another version"
+	}
+	own, command := states[i], time.Time{}
+	for _, at := range periodStarts {
+		if at.Before(own.Started) {
+			command = at
+		}
+	}
+	if command.IsZero() {
+		return ""
+	}
+	earlier := onlyStartedBetween(slices.Delete(slices.Clone(states), i, i+1), time.Time{}, command)
+	if subjects := mixedSubjects(slices.Insert(earlier, 0, own), true); subjects != nil {
+		return "ran with another version of " + plural.List(subjects) + " than earlier trials"
+	}
+	return ""
 }
 
 // withholdWinner returns the warning that withholds a sweep's winner for a reason.

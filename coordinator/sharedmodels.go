@@ -12,6 +12,7 @@ import (
 	"swath/internal/retry"
 	"swath/internal/shell"
 	"swath/sweeps"
+	"swath/sweeps/spec"
 )
 
 // answerModelReview answers a ReviewModels effect of the dispatcher, outside the loop. It keeps trying, because a result that was spoiled
@@ -39,7 +40,11 @@ func (c *Coordinator) reviewModels(ctx context.Context, q dispatch.ReviewModels)
 	if err != nil {
 		return err
 	}
-	review := sweeps.ReviewModels(sw, trials)
+	current, err := c.specs.get(sw)
+	if err != nil {
+		return err
+	}
+	review := sweeps.ReviewModels(sw, trials, c.objectiveCurves(current.spec))
 	edited := sw.Clone()
 	edited.AddedOutputs, edited.ResumesAddedOutputs = review.AddedOutputs, review.Resumes
 	parsed, err := parseStoredSpec(edited)
@@ -58,14 +63,31 @@ func (c *Coordinator) reviewModels(ctx context.Context, q dispatch.ReviewModels)
 			return err
 		}
 	}
-	answer := dispatch.ModelsReviewed{ReviewModels: q, Obstacle: review.Obstacle, Spoiled: review.Spoiled}
+	answer := dispatch.ModelsReviewed{ReviewModels: q, Review: review}
 	if spoiled := review.Spoiled[len(sw.ModelWatch.Spoiled):]; len(spoiled) > 0 {
 		if _, _, err := c.discardLocked(ctx, sw, indicesOf(spoiled), sweeps.UnrankedSpoiled); err != nil {
 			return err
 		}
-		answer.PauseReason = "its trials read each other's " + plural.List(sw.ModelWatch.Shared)
+		answer.PauseReason = "its trials read each other's " + plural.List(review.Shared)
+	}
+	for _, question := range review.Questions {
+		isNew := !slices.ContainsFunc(sw.ModelWatch.Questions, func(earlier sweeps.ModelQuestion) bool { return earlier.Path == question.Path && !earlier.IsSkip })
+		if isNew && !question.IsSkip { // a trial that skips its training costs nothing
+			answer.PauseReason = fmt.Sprintf("trial %d trained on from %s, which no trial of this sweep had saved", question.Ref.Index, question.Path)
+		}
 	}
 	return c.applyEvent(ctx, answer)
+}
+
+func (c *Coordinator) objectiveCurves(file *spec.Spec) sweeps.ObjectiveCurves {
+	name := file.WorkerObjective()
+	return sweeps.ObjectiveCurves{Name: name, FirstStep: func(ref sweeps.AttemptRef) (step int64, hasValues bool) {
+		_ = c.curves.View(file).Read(ref, name, func(p sweeps.Point) bool { // after an error, the trial is repeated
+			step, hasValues = p.Step, true
+			return false
+		})
+		return step, hasValues
+	}}
 }
 
 func indicesOf(attempts []sweeps.AttemptRef) (indices []int64) {
@@ -82,6 +104,11 @@ func (c *Coordinator) sharedModelWarnings(sw *sweeps.Sweep) (list sweeps.Warning
 		list.Add(sweeps.NewWarning(sweeps.WarnAddedOutputs, fmt.Sprintf("trials overwrote each other's %s, so swath has added that to `outputs`: "+
 			"each trial now starts without it and saves its own, and any trial that read another one's trains again", plural.List(sw.AddedOutputs))))
 	}
+	if questions := c.modelQuestionWarnings(sw); questions.Has(sweeps.WarnMixedResults) { // the answer settles the rest too
+		return append(list, questions...)
+	} else if questions != nil {
+		list = append(list, questions...)
+	}
 	if w.Obstacle == "" && len(w.Spoiled) == 0 {
 		return list
 	}
@@ -91,6 +118,9 @@ func (c *Coordinator) sharedModelWarnings(sw *sweeps.Sweep) (list sweeps.Warning
 		shared := slices.DeleteFunc(slices.Clone(w.Shared), func(entry string) bool { return slices.Contains(sw.AddedOutputs, entry) })
 		problem = fmt.Sprintf("trials share %s, which swath cannot make private, because %s", plural.List(shared), w.Obstacle)
 		fixes = []string{"let the script save and load its model in `$SWATH_CHECKPOINT_DIR`, which is separate for each trial"}
+	}
+	if w.Obstacle == sweeps.ObstacleFunction {
+		fixes = []string{functionModelRemedy}
 	}
 	if w.HasCrashedWithAddedOutputs() {
 		fixes = append(fixes, "if the script needs other files with its model, list them all under `outputs`; if it starts from a model of yours, save under another name")
@@ -109,6 +139,10 @@ func (c *Coordinator) sharedModelWarnings(sw *sweeps.Sweep) (list sweeps.Warning
 	case indices != nil:
 		kind = sweeps.WarnSpoiled
 		problem = fmt.Sprintf("%s %s may have read another trial's model, and cannot be ranked; %s", trialNoun(indices), plural.List(indexRanges(indices)), problem)
+		if w.Obstacle == sweeps.ObstacleFunction {
+			fixes = append(fixes, "if sharing is intended, pass `outputs=[]`")
+			break
+		}
 		fixes = append(fixes, "to train again, run `"+shell.Quote(rerunCommand(sw.Name, indices)...)+"`",
 			"if sharing is intended, add `outputs: []` to the sweep file, and run it again")
 	case w.Obstacle == "":

@@ -95,6 +95,5 @@ func (o *Outcome) ConvertFormerText() {
 		o.Cause = CauseJobLimit
 	}
 	o.NamesRetry = o.NamesRetry || says("; its retry ")
-	o.LeftModel = o.LeftModel || o.Hint.Kind == WarnLeftModel
 	o.OutputUnsent = o.OutputUnsent || o.Hint.Kind == WarnOutput
 }

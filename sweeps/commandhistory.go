@@ -8,7 +8,7 @@ import (
 // CommandHistory has what the rules about changed code need to know of the commands that were applied to a sweep. The audit log cannot
 // serve them, because it drops old entries. The lists are immutable, and have the oldest command first.
 type CommandHistory struct {
-	// VersionRequests has the commands by which a user asked for the current code and data: rerun, resume, extend and edit.
+	// VersionRequests has the commands by which a user asked for the current code and data: rerun, resume and extend.
 	VersionRequests CommandTimes `json:"version_requests,omitempty"`
 	// Reruns and Discards have the commands that withdrew results, including swath's own.
 	Reruns   CommandTimes     `json:"reruns,omitempty"`

@@ -10,9 +10,18 @@ import (
 // WithholdsWinner reports whether no output names a winner until the user has chosen the objective, or has resolved a mix of versions.
 func (s *SweepStatus) WithholdsWinner() bool { return s.MayBe.WithholdWinner() || s.HasMixedResults() }
 
-// HasMixedResults reports whether the winner is withheld because the code, the data or a package changed while the sweep ran, or
-// because its trials have read each other's model.
+// HasMixedResults reports whether the winner is withheld because the results mix versions of the code, the data or a package, or
+// because trials have loaded a model that they should not have.
 func (s *SweepStatus) HasMixedResults() bool { return s.AllWarnings.Has(WarnMixedResults) }
+
+// HasModelTrouble reports whether trials have loaded a model that they should not have, and swath cannot repair that.
+func (l Warnings) HasModelTrouble() bool { return l.Has(WarnSpoiled) || l.Has(WarnUsersModel) }
+
+// MayWithholdWinner reports whether the record has a sign of a mix, apart from the versions of the code.
+func (s *Sweep) MayWithholdWinner() bool {
+	hasSharedModel := len(s.ModelWatch.Shared)+len(s.ModelWatch.Questions) > 0
+	return hasSharedModel || s.PackagesVary() || s.ReadsVary() || (s.FilesVary && len(s.Data) > 0)
+}
 
 // AboutMix returns the warnings that name what has changed, followed by the one that withholds the winner. It is empty without the latter.
 func (l Warnings) AboutMix() Warnings {
@@ -20,7 +29,7 @@ func (l Warnings) AboutMix() Warnings {
 		return nil
 	}
 	return l.Where(func(k WarningKind) bool {
-		return k == WarnCodeChanged || k == WarnDataChanged || k == WarnPackages || k == WarnSpoiled || k == WarnMixedResults
+		return slices.Contains([]WarningKind{WarnCodeChanged, WarnInput, WarnDataChanged, WarnPackages, WarnOldCode, WarnSpoiled, WarnUsersModel, WarnMixedResults}, k)
 	})
 }
 

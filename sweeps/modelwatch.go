@@ -1,20 +1,20 @@
 package sweeps
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 	"time"
 )
 
-// Trials without outputs may overwrite and load each other's model. Workers watch the first attempts, and the dispatcher records their reports.
-// Once a model is known to be shared, the coordinator reviews the trials (ReviewModels): it adds the model to outputs, and trains those
-// trials again that have read another one's. If outputs cannot help, they are not ranked, and the sweep pauses.
+// Trials without outputs may overwrite and load each other's model. Workers watch all attempts, and the dispatcher records their reports.
+// Once one shows harm, the coordinator reviews the trials (ReviewModels): it adds the model to outputs, and trains those trials again that have
+// read another one's. If outputs cannot help, they are not ranked, and the sweep pauses. It also pauses for a model from before the sweep.
 
 // ModelWatch is the part of a sweep's record about shared models. Only the coordinator knows it. Its slices are immutable.
 type ModelWatch struct {
 	Reports []ModelReport `json:"reports,omitempty"`
-	Shared  Outputs       `json:"shared,omitempty"` // the entries of all reports
+	Shared  Outputs       `json:"shared,omitempty"` // the entries of all reports and reviews
+	// Inputs are the models that some attempt has only read, and that did not keep it from reporting a score.
+	Inputs []string `json:"inputs,omitempty"`
 	// IsDue says that an attempt has ended since the last review. Until the next one, no trial starts, and the sweep does not end.
 	IsDue bool `json:"due,omitempty"`
 	// Attempts have had [Sweep.AddedOutputs] if they were assigned from Since on, and before Until. Edits counts the changes of that list.
@@ -24,11 +24,21 @@ type ModelWatch struct {
 	// Obstacle and Spoiled are those of the last review. An attempt stays in Spoiled if a user restores its result, so no review discards it again.
 	Obstacle string       `json:"obstacle,omitempty"`
 	Spoiled  []AttemptRef `json:"unranked,omitempty"`
+	// Questions are those of the last review.
+	Questions []ModelQuestion `json:"questions,omitempty"`
 }
 
-// HasCrashedWithAddedOutputs reports whether that is the obstacle. Workers report all others.
+// ModelQuestion is the takeover of a model that no trial has saved. Only the user knows whether that is a base model or a leftover.
+type ModelQuestion struct {
+	Ref AttemptRef `json:"ref"`
+	Takeover
+	ByFunction bool `json:"by_function,omitempty"`
+}
+
+// HasCrashedWithAddedOutputs reports whether that is the obstacle. Workers report all others that have no name.
 func (w *ModelWatch) HasCrashedWithAddedOutputs() bool {
-	return w.Obstacle != "" && !slices.ContainsFunc(w.Reports, func(r ModelReport) bool { return r.Obstacle == w.Obstacle })
+	isReported := slices.ContainsFunc(w.Reports, func(r ModelReport) bool { return r.Obstacle == w.Obstacle })
+	return w.Obstacle != "" && w.Obstacle != ObstacleUsersModel && !isReported
 }
 
 // ModelReport is the [ModelUse] of an attempt.
@@ -37,27 +47,56 @@ type ModelReport struct {
 	ModelUse
 }
 
-// maxModelReports bounds a sweep's record. Each new worker reports its first attempts, and later reports would only repeat the earlier ones.
-const maxModelReports = 200
+// maxModelReports bounds a sweep's record. A report without evidence is needed only until the attempts beside its own have ended.
+const maxModelReports = 100
 
 // RecordModelUse records the end of a trial's attempt, and reports whether the record has changed. A review may then be due.
 func (s *Sweep) RecordModelUse(t *Trial, out Outcome) (changed bool) {
-	w, use := &s.ModelWatch, out.ModelUse
-	isPrivate := w.wasPrivateAt(t.Assigned)
-	if use != nil {
-		known := len(w.Shared)
-		w.Shared = slices.Compact(slices.Sorted(slices.Values(slices.Concat(w.Shared, use.Shared))))
-		changed = len(w.Shared) > known || (len(w.Reports) < maxModelReports && (!isPrivate || use.hasReads() || use.Obstacle != ""))
+	w, isPrivate := &s.ModelWatch, s.ModelWatch.wasPrivateAt(t.Assigned)
+	use := ModelUse{IsIncomplete: t.Run != nil} // a missing report is no proof that nothing was read
+	if out.ModelUse != nil {
+		use = *out.ModelUse
 	}
-	if changed {
-		w.Reports = append(slices.Clip(w.Reports), ModelReport{t.LatestAttempt(), *use})
+	use.IsIncomplete = use.IsIncomplete && !isPrivate
+	hasSkips := slices.ContainsFunc(w.Reports, func(r ModelReport) bool { return slices.ContainsFunc(r.Takeovers, w.isOpenSkip) })
+	for _, model := range use.Inputs {
+		if !slices.Contains(w.Inputs, model) && len(w.Inputs) < maxModelReports {
+			w.Inputs, changed = append(slices.Clip(w.Inputs), model), true
+		}
 	}
-	mayHaveRead := !isPrivate && slices.ContainsFunc(w.Reports, ModelReport.hasReads)
+	use.Inputs = nil
+	if use.isEvidence() || use.hasReads() {
+		w.AddShared(use.Shared)
+		w.addReport(ModelReport{t.LatestAttempt(), use})
+		changed = true
+	}
+	mayHaveReadShared := len(w.Shared) > 0 && (use.IsIncomplete || slices.ContainsFunc(slices.Concat(use.Loaded, use.ReadBack), w.Shared.Covers))
 	mayFailInView := isPrivate && out.Class == ClassExit && s.Failed < SampledTrials
-	if len(w.Shared) > 0 && (changed || mayHaveRead || mayFailInView) {
+	mayAnswerQuestion := t.Attempt > 1 && len(w.Questions) > 0
+	if use.isEvidence() || mayHaveReadShared || mayFailInView || hasSkips || mayAnswerQuestion {
 		w.IsDue, changed = true, true
 	}
 	return changed
+}
+
+// AddShared adds entries to Shared.
+func (w *ModelWatch) AddShared(entries Outputs) {
+	w.Shared = slices.Compact(slices.Sorted(slices.Values(slices.Concat(w.Shared, entries))))
+}
+
+// addReport adds a report. A full list drops the oldest one without evidence, or else the oldest.
+func (w *ModelWatch) addReport(report ModelReport) {
+	reports := append(slices.Clip(w.Reports), report)
+	if len(reports) > maxModelReports {
+		oldest := max(0, slices.IndexFunc(reports, func(r ModelReport) bool { return !r.isEvidence() }))
+		reports = slices.Delete(reports, oldest, oldest+1)
+	}
+	w.Reports = reports
+}
+
+// isOpenSkip reports whether the scores of later attempts may still confirm or refute a takeover.
+func (w *ModelWatch) isOpenSkip(t Takeover) bool {
+	return t.IsSkip && !slices.Contains(w.Inputs, t.Path) && !w.Shared.Covers(t.Path)
 }
 
 // SetAddedOutputs replaces the entries that swath has added to outputs.
@@ -77,144 +116,4 @@ func (s *Sweep) Revision() int { return len(s.Versions) + s.ModelWatch.Edits }
 // wasPrivateAt reports whether an attempt that was assigned at some time has had the added outputs.
 func (w *ModelWatch) wasPrivateAt(assigned time.Time) bool {
 	return !w.Since.IsZero() && !assigned.Before(w.Since) && (w.Until.IsZero() || assigned.Before(w.Until))
-}
-
-// ModelReview is what becomes of a sweep whose trials share a model.
-type ModelReview struct {
-	AddedOutputs Outputs
-	Resumes      bool    // see [Sweep.ResumesAddedOutputs]
-	Obstacle     string  // why AddedOutputs lacks a shared model; empty if it has all
-	Repeated     []int64 // the trials that train again
-	// Spoiled are the results that came from another trial's model, and cannot be repeated. It begins with those of earlier reviews.
-	Spoiled []AttemptRef
-}
-
-// ReviewModels decides about the trials of a sweep. It is a function of the stored records, so it can be repeated after a crash.
-func ReviewModels(sw *Sweep, trials []*Trial) ModelReview {
-	w := &sw.ModelWatch
-	r := modelReviewer{w, slices.DeleteFunc(slices.Clone(trials), func(t *Trial) bool { return t.Run == nil || t.IsReused() })}
-	review := ModelReview{AddedOutputs: w.Shared, Obstacle: w.Obstacle, Spoiled: slices.Clip(w.Spoiled)}
-	review.Resumes = slices.ContainsFunc(w.Reports, func(report ModelReport) bool { return report.UsesCheckpoints })
-	obstacle, affectsAdded := r.findObstacle()
-	switch {
-	case affectsAdded:
-		review.AddedOutputs, review.Obstacle = nil, obstacle
-	case obstacle != "" || review.Obstacle != "":
-		review.AddedOutputs, review.Obstacle = sw.AddedOutputs, cmp.Or(review.Obstacle, obstacle)
-	}
-
-	var firstSpoiled time.Time
-	for _, t := range r.trials {
-		if !t.State.Terminal() || slices.Contains(w.Spoiled, t.LatestAttempt()) {
-			continue
-		}
-		models := r.foreignModelsOf(t, review.AddedOutputs)
-		failedInView := t.State == TrialFailed && w.wasPrivateAt(t.Assigned) && len(review.AddedOutputs) == 0
-		staysShared := slices.ContainsFunc(models, func(model string) bool { return !review.AddedOutputs.Covers(model) })
-		canRepeat := sw.State != SweepCancelling && (failedInView || !staysShared)
-		switch {
-		case canRepeat && (failedInView || (len(models) > 0 && t.State != TrialCancelled)):
-			review.Repeated = append(review.Repeated, t.Index)
-			if t.State == TrialFinished && (firstSpoiled.IsZero() || t.Started.Before(firstSpoiled)) {
-				firstSpoiled = t.Started
-			}
-		case !canRepeat && len(models) > 0 && (t.IsDiscarded() || (t.State == TrialFinished && len(t.Metrics) > 0)):
-			review.Spoiled = append(review.Spoiled, t.LatestAttempt())
-		}
-	}
-	for _, t := range r.trials { // a trial that has trained on looks better than it is
-		wasPrunedBeside := !firstSpoiled.IsZero() && t.State == TrialFinished && t.Pruning.Stop != "" && t.Ended.After(firstSpoiled)
-		if wasPrunedBeside && !slices.Contains(review.Repeated, t.Index) {
-			review.Repeated = append(review.Repeated, t.Index)
-		}
-	}
-	return review
-}
-
-// modelReviewer has the trials whose latest attempt has started.
-type modelReviewer struct {
-	*ModelWatch
-	trials []*Trial
-}
-
-// attemptOf returns the attempt of a report; its Run is nil if that is not known.
-func (r modelReviewer) attemptOf(report ModelReport) PastAttempt {
-	if i := slices.IndexFunc(r.trials, func(t *Trial) bool { return t.Index == report.Ref.Index }); i >= 0 {
-		for _, a := range r.trials[i].AllAttempts() {
-			if a.Attempt == report.Ref.Attempt {
-				return a
-			}
-		}
-	}
-	return PastAttempt{}
-}
-
-// ranBesideWriter reports whether another trial, without the added outputs, has run in the directory of an attempt at the same time.
-func (r modelReviewer) ranBesideWriter(trial int64, a PastAttempt, onNetworkDisk bool) bool {
-	isBeside := func(b PastAttempt) bool {
-		if a.Run == nil || b.Run == nil || b.Started.IsZero() || r.wasPrivateAt(b.Started) {
-			return false
-		}
-		sharesDir := a.Run.Dir == b.Run.Dir && (a.Run.Host == b.Run.Host || onNetworkDisk)
-		// The coordinator computes times from durations, so those of successive attempts may overlap by the delay of a message.
-		tolerance := min(time.Second, a.Ended.Sub(a.Started)/4)
-		return sharesDir && b.Started.Add(tolerance).Before(a.Ended) && (b.Ended.IsZero() || b.Ended.After(a.Started.Add(tolerance)))
-	}
-	return slices.ContainsFunc(r.trials, func(t *Trial) bool { return t.Index != trial && slices.ContainsFunc(t.AllAttempts(), isBeside) })
-}
-
-// foreignModelsOf returns the shared models that a trial has read when they may have been another trial's. If its attempt was not
-// watched, it has read what the watched attempts of the same code have.
-func (r modelReviewer) foreignModelsOf(t *Trial, private Outputs) (models []string) {
-	reports := r.Reports
-	own := slices.IndexFunc(reports, func(report ModelReport) bool { return report.Ref == t.LatestAttempt() })
-	if own >= 0 {
-		reports = reports[own : own+1]
-	} else if r.wasPrivateAt(t.Assigned) && len(private) > 0 {
-		return nil
-	}
-	var readBack []string
-	onNetworkDisk := false
-	for _, report := range reports {
-		if run := r.attemptOf(report).Run; own >= 0 || run == nil || run.Code == t.Run.Code {
-			models, readBack = append(models, report.Loaded...), append(readBack, report.ReadBack...)
-			onNetworkDisk = onNetworkDisk || report.OnNetworkDisk
-		}
-	}
-	if attempts := t.AllAttempts(); slices.ContainsFunc(readBack, r.Shared.Covers) && r.ranBesideWriter(t.Index, attempts[len(attempts)-1], onNetworkDisk) {
-		models = append(models, readBack...)
-	}
-	return slices.DeleteFunc(models, func(model string) bool { return !r.Shared.Covers(model) })
-}
-
-// findObstacle returns the evidence that outputs cannot make the shared models private; empty for none. affectsAdded says that it is about
-// the entries that trials have already had, and not about further ones.
-func (r modelReviewer) findObstacle() (obstacle string, affectsAdded bool) {
-	for _, report := range r.Reports {
-		if report.Obstacle != ObstacleAbsolutePath {
-			obstacle = cmp.Or(obstacle, report.Obstacle)
-		} else if !r.ranBesideWriter(report.Ref.Index, r.attemptOf(report), report.OnNetworkDisk) { // who may have used the project's file
-			return report.Obstacle, true
-		}
-	}
-	var inView []PastAttempt
-	earlierErrors := map[string]bool{}
-	for _, t := range r.trials {
-		for _, a := range t.AllAttempts() {
-			if r.wasPrivateAt(a.Started) {
-				inView = append(inView, a)
-			} else if a.Outcome.Message != "" && a.Started.Before(r.Since) {
-				earlierErrors[a.Outcome.Message] = true
-			}
-		}
-	}
-	slices.SortFunc(inView, func(a, b PastAttempt) int { return a.Started.Compare(b.Started) })
-	hasCrashed := func(a PastAttempt) bool {
-		return !a.Ended.IsZero() && a.Outcome.Class == ClassExit && !a.Outcome.LooksTransient() && !earlierErrors[a.Outcome.Message]
-	}
-	hasFinished := func(a PastAttempt) bool { return !a.Ended.IsZero() && a.Outcome.Class.FinishesTrial() }
-	if len(inView) >= 2 && hasCrashed(inView[0]) && hasCrashed(inView[1]) && !slices.ContainsFunc(inView, hasFinished) {
-		return fmt.Sprintf("the first trials with their own copy failed (%s)", inView[0].Outcome.Describe()), true
-	}
-	return obstacle, false
 }

@@ -2,6 +2,8 @@ package sweeps
 
 import (
 	"path"
+	"slices"
+	"strconv"
 	"strings"
 
 	"swath/internal/lazyregexp"
@@ -36,6 +38,41 @@ func (o Outputs) matchesPrefix(name string, acceptsLength func(patternParts, nam
 	}
 	return false
 }
+
+// StartingModelHints returns the two answers to whether trials should start from some models of the user's. entries make these private, and
+// data is what the sweep file lists already.
+func StartingModelHints(data []Data, models []string, entries Outputs) string {
+	all := slices.Clone(entries)
+	entries = slices.DeleteFunc(slices.Clone(all), func(entry string) bool {
+		return slices.ContainsFunc(all, func(other string) bool { return other != entry && Outputs{other}.Covers(entry) })
+	})
+	var listed []string
+	for _, d := range data {
+		listed = append(listed, d.Path)
+	}
+	for _, model := range models {
+		if dir := path.Dir(model); entries.Covers(dir) { // a checkpoint that is a directory
+			model = dir
+		}
+		listed = append(listed, model)
+	}
+	return EntryHint("if it is a leftover, run the sweep file again with this line", entries.Line()) + "; hint: " +
+		EntryHint("if each trial should start from its own copy of it, also set", "data: "+quotedList(listed))
+}
+
+// quotedList returns texts as a list in one line of a sweep file, without repetitions.
+func quotedList(texts []string) string {
+	var quoted []string
+	for _, text := range texts {
+		if !slices.Contains(quoted, strconv.Quote(text)) {
+			quoted = append(quoted, strconv.Quote(text))
+		}
+	}
+	return "[" + strings.Join(quoted, ", ") + "]"
+}
+
+// Line returns the entries as a line of a sweep file.
+func (o Outputs) Line() string { return "outputs: " + quotedList(o) }
 
 // LiteralPattern returns the entry of outputs for a relative path. It also escapes what a sweep file would take for a list, a macro or an
 // absolute path. A backslash becomes a wildcard, because a sweep file reads it as a separator.

@@ -16,6 +16,8 @@ type Submission struct {
 	By      string     // who submits the sweep
 	Program string     // a digest of the program's content, for Spec.ReuseKey; empty if it was not read
 	Text    SourceText // of Code.Version
+	// OutdatedSweeps is that of Sweep.
+	OutdatedSweeps []SweepID
 }
 
 // Rerun says which trials of a sweep run again.

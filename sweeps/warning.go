@@ -19,8 +19,8 @@ type Warning struct {
 	// Others are more trials with a warning of this kind, and Truncated says that there are even more. The slice is immutable.
 	Others    []int64 `json:"others,omitempty"`
 	Truncated bool    `json:"truncated,omitempty"`
-	// Paths are the models that a [WarnReplacedModel] names, relative to the working directory and with slashes. HasMorePaths says that
-	// more are lost. The slice is immutable.
+	// Paths are the models that a [WarnReplacedModel] names, or what has changed in a [ProjectComparison]. They are relative to the working
+	// directory, with slashes. HasMorePaths says that more models are lost. The slice is immutable.
 	Paths        []string `json:"paths,omitempty"`
 	HasMorePaths bool     `json:"more_paths,omitempty"`
 	// NextJobTime is the [LabelNextJobTime] of a [WarnTimeLimit] that asks the launcher for longer jobs; otherwise empty.

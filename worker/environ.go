@@ -207,14 +207,10 @@ func joinTextSources(files []command.Source) string {
 // pythonInterpreter returns the interpreter of a trial that starts a program with added variables; "" if it has none, or selects one itself.
 func (at *attempt) pythonInterpreter(program string, added []string) string {
 	switch {
-	case isPython(program):
+	case code.IsPython(program):
 		return program
 	case at.task.Trainer == "" && at.usesActivePython():
 		return code.FindPython(append(os.Environ(), added...))
 	}
 	return ""
-}
-
-func isPython(program string) bool {
-	return strings.TrimRight(strings.TrimSuffix(filepath.Base(program), ".exe"), "0123456789.") == "python"
 }

@@ -6,15 +6,16 @@ import (
 
 	"swath/internal/fileio"
 	"swath/sweeps"
+	"swath/worker/code"
 )
 
 // functionSummary is what the trial of a saved Python function leaves in its attempt's directory: see python/swath/_inputs.py. Other
 // trials leave none, and neither does one that is killed.
 type functionSummary struct {
-	// Reread were written during the trial and then read. Resumed were read and then written. Changed differ from what earlier trials read.
-	Reread  []string `json:"reread"`
-	Resumed []string `json:"resumed"`
-	Changed []string `json:"changed"`
+	// Reread were written during the trial and then read. Resumed were read and then written.
+	Reread  []string   `json:"reread"`
+	Resumed []string   `json:"resumed"`
+	Opens   code.Opens `json:"opens"`
 	// Overwritten were both truncated and read by the trial's own process.
 	Overwritten []string `json:"overwritten"`
 	// Packages describes the imported packages whose versions are not the caller's.
@@ -40,10 +41,6 @@ func (f *functionSummary) hints(worker string) (list []sweeps.Hint) {
 	if len(f.Packages) > 0 {
 		list = append(list, sweeps.Hintf(sweeps.WarnPackages, "worker %s ran the function with %s, so its results may not be comparable; "+
 			"hint: install the caller's versions there, and rerun these trials", worker, firstFew(f.Packages)))
-	}
-	if len(f.Changed) > 0 {
-		list = append(list, sweeps.Hintf(sweeps.WarnInput, "the function reads %s, which changed after earlier trials had read it; "+
-			"hint: repeat the call to start a new sweep", firstFew(f.Changed)))
 	}
 	return list
 }

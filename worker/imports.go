@@ -49,7 +49,7 @@ func (at *attempt) findImports() (code.Imports, error) {
 
 	python := code.FindPython(env)
 	words := command.Words(command.ExpandMachineMacros(task, code.MacroValues(dir, task)))
-	if i := slices.IndexFunc(words, isPython); i >= 0 && filepath.Base(words[i]) != words[i] {
+	if i := slices.IndexFunc(words, code.IsPython); i >= 0 && filepath.Base(words[i]) != words[i] {
 		python = words[i]
 	} else if i >= 0 {
 		python = code.FindPython(env, words[i])

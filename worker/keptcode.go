@@ -3,13 +3,11 @@ package worker
 import (
 	"cmp"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
-	"swath/internal/environ"
 	"swath/internal/fileio"
 	"swath/internal/lazyregexp"
 	"swath/internal/plural"
@@ -78,19 +76,25 @@ func namesFile(word, dir, name string) bool {
 	return filepath.Join(dir, word) == filepath.Join(dir, name) || filepath.Clean(word) == filepath.Join(dir, name)
 }
 
-// withKeptCode returns the command as it runs the pinned code.
+// withKeptCode returns the command as it runs the pinned code, and records what it opens.
 func (at *attempt) withKeptCode(cmd exec.Command) (exec.Command, error) {
 	k, dir := at.program.kept, at.program.dir
-	if !k.isInUse() {
-		return at.withWatchedConfigs(cmd)
+	if !k.isInUse() && !at.canRecordOpens() {
+		return cmd, nil
 	}
-	var files []code.OverlaidFile
+	files, err := at.keepOtherSources(cmd.Path)
+	if err != nil {
+		return cmd, err
+	}
+	if !k.isInUse() {
+		return at.withOverlay(cmd, dir, files)
+	}
 	cmd.Argv = slices.Clone(cmd.Argv)
 	for _, f := range k.files {
 		file := code.OverlaidFile{Path: filepath.Join(dir, f.Path), Copy: filepath.Join(k.dir, f.Path)}
 		if at.mayBeStateOfTrials(f.Path) {
 			k.unreplaced = append(k.unreplaced, f.Path)
-			file.Copy = ""
+			continue
 		}
 		files = append(files, file)
 		if at.view != nil || !slices.Contains(k.redirected, f.Path) {
@@ -107,23 +111,9 @@ func (at *attempt) withKeptCode(cmd exec.Command) (exec.Command, error) {
 	}
 	cmd.Warm = false // a fork would not load the overlay
 	if !slices.ContainsFunc(k.edited, at.mayBeOwnWrite) {
-		at.editNote.Store(new(at.describeIgnoredEdit()))
+		at.editNote.Store(new(at.describeIgnoredEdit(k.edited)))
 	}
-	return at.withOverlay(cmd, files)
-}
-
-// withOverlay returns the command with an overlay of some files.
-func (at *attempt) withOverlay(cmd exec.Command, files []code.OverlaidFile) (exec.Command, error) {
-	at.pooledDir = nil // the overlay is in the attempt's directory
-	attemptDir, err := filepath.Abs(at.dir)
-	if err != nil {
-		return cmd, err
-	}
-	overlay := code.Overlay{Dir: filepath.Join(attemptDir, "overlay")}
-	at.program.overlay = overlay
-	at.codePin().ownFiles.follow(overlay)
-	cmd.Env = append(slices.Clip(cmd.Env), environ.Prepend(append(os.Environ(), cmd.Env...), "PYTHONPATH", overlay.Dir))
-	return cmd, overlay.Create(files)
+	return at.withOverlay(cmd, dir, files)
 }
 
 // mayBeOwnWrite reports whether trials may have made the change of a pinned file. In a view, they write only their copy.
@@ -138,12 +128,12 @@ func (at *attempt) mayBeStateOfTrials(name string) bool {
 	if code.IsScript(name) || slices.Contains(k.redirected, name) {
 		return false
 	}
-	return at.isOwnFile(name) || (slices.Contains(k.edited, name) && at.mayBeOwnWrite(name) && !at.canWatchConfigs())
+	return at.isOwnFile(name) || (slices.Contains(k.edited, name) && at.mayBeOwnWrite(name) && !at.canRecordOpens())
 }
 
-func (at *attempt) describeIgnoredEdit() string {
+func (at *attempt) describeIgnoredEdit(files []string) string {
 	return fmt.Sprintf("%s changed, but trials keep the earlier version until a command such as `rerun` takes the edit; hint: to compare the edit, run the sweep file again with --name; "+
-		"hint: to use it for the remaining trials of a running sweep, run `swath resume %s`", plural.List(at.program.kept.edited), shell.Quote(at.task.Sweep))
+		"hint: to use it for the remaining trials of a running sweep, run `swath resume %s`", plural.List(files), shell.Quote(at.task.Sweep))
 }
 
 // concludeKeptCode checks, after the script has ended, that it got the pinned code. wasEdited says that the project's code has changed meanwhile,
@@ -151,15 +141,14 @@ func (at *attempt) describeIgnoredEdit() string {
 func (at *attempt) concludeKeptCode(began time.Time, out sweeps.Outcome, wasEdited bool) bool {
 	k := at.program.kept
 	if k == nil {
-		return wasEdited && !at.hasMissedEdit(began)
+		return wasEdited && at.mayHaveReadAnyEdit(began)
 	}
 	isWritten := func(name string) bool { return isWrittenSince(filepath.Join(at.program.dir, name), began) }
 	isUsersEdit := func(name string) bool {
-		path := filepath.Join(at.program.dir, name)
 		if at.isOwnFile(name) {
 			return false
 		}
-		return !isWritten(name) || at.view != nil || (k.isInUse() && at.program.overlay.WasUsed(path) && !at.program.overlay.WasBypassed(path))
+		return !isWritten(name) || at.view != nil || (k.isInUse() && at.hasReadCopy(name) && !at.hasReadOriginal(name))
 	}
 	edits := slices.DeleteFunc(slices.Clone(k.edited), func(name string) bool { return !isUsersEdit(name) })
 	if len(k.edited) > 0 && len(edits) == 0 {
@@ -179,7 +168,7 @@ func (at *attempt) concludeKeptCode(began time.Time, out sweeps.Outcome, wasEdit
 		return wasEdited
 	}
 	return slices.ContainsFunc(k.sources.Files, func(f sweeps.SourceFile) bool {
-		return f.InVersion() && isWritten(f.Path) && (f.Omitted || at.mayHaveReadOriginal(f.Path) || at.program.overlay.WasBypassed(filepath.Join(at.program.dir, f.Path)))
+		return f.InVersion() && isWritten(f.Path) && (f.Omitted || at.mayHaveReadOriginal(f.Path) || at.hasReadOriginal(f.Path))
 	})
 }
 
@@ -194,9 +183,49 @@ func (at *attempt) mayHaveReadOriginal(name string) bool {
 	case slices.Contains(k.unreplaced, name):
 		return true
 	case filepath.Ext(name) == ".py" || command.LoadsConfig(at.agent.provenances.programIn(at, k.dir).Text(), name): // Python need not open it
-		return !at.program.overlay.WasUsed("")
+		return !slices.ContainsFunc(at.readOpens(), func(f code.FileOpen) bool { return f.Copy != "" })
 	}
-	return !at.program.overlay.WasUsed(filepath.Join(at.program.dir, name))
+	return !at.hasReadCopy(name)
+}
+
+// hasReadCopy and hasReadOriginal report whether Python has read a file of the project from the overlay, or past it.
+func (at *attempt) hasReadCopy(name string) bool {
+	return slices.ContainsFunc(at.readsOf(name), func(f code.FileOpen) bool { return f.Copy != "" })
+}
+
+func (at *attempt) hasReadOriginal(name string) bool {
+	return at.view == nil && slices.ContainsFunc(at.readsOf(name), func(f code.FileOpen) bool { return f.Copy == "" })
+}
+
+// mayHaveReadEdit reports whether a script that has ended may have read a file after it was written during the attempt. Nearly every edit happens
+// while some trial runs, which has long loaded the file. A warning about that trial would be false, and its rerun would take the edit.
+func (at *attempt) mayHaveReadEdit(name string) bool {
+	reads, isModule := at.readsOf(name), filepath.Ext(name) == ".py"
+	if !at.readOpens().IsComplete() || (reads == nil && (!isModule || !code.IsPython(at.currentProvenance().Program))) {
+		return !isModule || at.view == nil // a view has a copy
+	}
+	return slices.ContainsFunc(reads, at.opens.hasArisenMeanwhile)
+}
+
+// mayHaveReadAnyEdit reports whether that holds for a file of the code version, which has changed during the attempt.
+func (at *attempt) mayHaveReadAnyEdit(began time.Time) bool {
+	pin := at.codePin()
+	if pin == nil {
+		return true
+	}
+	pin.mu.Lock()
+	files := pin.sources.Files
+	pin.mu.Unlock()
+	isKnown := false
+	for _, f := range files {
+		path := filepath.Join(at.program.dir, f.Path)
+		isEdited := f.InVersion() && (isWrittenSince(path, began) || !fileio.Exists(path))
+		if f.Role == sweeps.FileOutside || (isEdited && at.mayHaveReadEdit(f.Path)) { // the path of the former is not known
+			return true
+		}
+		isKnown = isKnown || isEdited
+	}
+	return !isKnown
 }
 
 // provenanceWithKeptCode returns what an attempt has run, given what its project has.
@@ -224,11 +253,18 @@ func (at *attempt) provenanceWithKeptCode(inProject *sweeps.Provenance) *sweeps.
 // editNotes says whether an edit of the code has reached the attempt.
 func (at *attempt) editNotes() sweeps.Warnings {
 	k := at.program.kept
-	switch {
-	case k == nil:
-		return nil
-	case k.isInUse():
-		return sweeps.Warnings{sweeps.NewWarning(sweeps.WarnEditIgnored, at.describeIgnoredEdit())}
+	if k == nil || k.isInUse() {
+		var kept []string
+		if k != nil {
+			kept = slices.Clone(k.edited)
+		}
+		for _, c := range at.keptOthersInUse() {
+			kept = append(kept, c.Path)
+		}
+		if k == nil && kept == nil {
+			return nil
+		}
+		return sweeps.Warnings{sweeps.NewWarning(sweeps.WarnEditIgnored, at.describeIgnoredEdit(kept))}
 	}
 	files := cmp.Or(plural.List(k.edited), "the code")
 	return sweeps.Warnings{sweeps.NewWarning(sweeps.WarnEditApplied, fmt.Sprintf("the edit of %s has reached the trials, because %s", files, k.obstacle))}

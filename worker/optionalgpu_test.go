@@ -74,7 +74,7 @@ func TestFinalProvenanceNamesTheDeviceThatTrained(t *testing.T) {
 }
 
 func TestTheNextAgentKnowsAboutAnOptionalGPU(t *testing.T) {
-	at := &attempt{start: shellTrial(0, "").Start, uploads: &upload.Attempt{}, gpuChoice: gpuChoice{Fallback: "busy"}}
+	at := &attempt{agent: &Agent{}, start: shellTrial(0, "").Start, uploads: &upload.Attempt{}, gpuChoice: gpuChoice{Fallback: "busy"}}
 	at.task = &sweeps.Task{Trainer: "vit", Resources: sweeps.Resources{OptionalGPU: true}}
 	record, err := at.encodeRecord()
 	if err != nil {

@@ -39,8 +39,8 @@ type codePin struct {
 	lastRenewal time.Time // the latest one that was applied
 	// alwaysWritten are the files that were written during each finished attempt, so that trials may write them, as a wrapper with sed does.
 	// Their change counts as an edit only after an attempt has left them alone.
-	alwaysWritten     map[string]bool // nil before the first one
-	ownFiles          ownFiles
+	alwaysWritten     map[string]bool   // nil before the first one
+	otherSources      map[string][]byte // see keptinputs.go; nil until the next attempt reads them
 	hasComputedImport bool
 	checkedSources    string // the ID of the sources for which that is known
 	// These count the attempts that have ended, which the coordinator may not know yet when the next one starts.
@@ -125,6 +125,10 @@ func (at *attempt) findKeptCode() *keptCode {
 	if isNewCommand {
 		pin.lastRenewal = renewal
 	}
+	hasOnlyFailures := pin.haveAllTrialsFailed(at)
+	if isNewCommand || hasOnlyFailures {
+		pin.otherSources = nil
+	}
 	modules, isEdited := pin.findEdits(at)
 	if !isEdited {
 		return nil
@@ -141,7 +145,7 @@ func (at *attempt) findKeptCode() *keptCode {
 		return err != nil || info.ModTime().Before(renewal)
 	}
 	isWanted := isNewCommand && (kept.edited == nil || slices.ContainsFunc(kept.edited, precedesCommand))
-	if isWanted || pin.haveAllTrialsFailed(at) {
+	if isWanted || hasOnlyFailures {
 		pin.sources, pin.hasText = new(recordProject(dir, at.task)), true
 		pin.sources.ComputeID()
 		if isWanted {
@@ -160,8 +164,11 @@ func (at *attempt) findKeptCode() *keptCode {
 // haveAllTrialsFailed reports whether the sweep has only failures so far, so that an edit is the fix.
 func (pin *codePin) haveAllTrialsFailed(at *attempt) bool {
 	minFailures := int64(min(2, at.agent.cfg.Slots)) // one bad configuration says nothing about the trials that still run
+	if pin.finished.Load() > 0 || pin.failed.Load() < minFailures {
+		return false
+	}
 	sw, err := at.agent.cfg.RunCoordinator.SweepRecord(at.start.Ref.Sweep)
-	return err == nil && sw.Finished+pin.finished.Load() == 0 && pin.failed.Load() >= minFailures
+	return err == nil && sw.Finished == 0
 }
 
 // countOutcome counts an attempt whose script has ended, before the next one takes its slot.
@@ -248,12 +255,12 @@ func (at *attempt) recordCodeWrites(began time.Time, out sweeps.Outcome) {
 	if pin == nil {
 		return
 	}
-	pin.ownFiles.release(at.program.overlay)
 	pin.mu.Lock()
 	defer pin.mu.Unlock()
 	written := map[string]bool{} // a new map, because attempts keep the earlier one
 	for _, f := range pin.sources.Files {
-		if pin.covers(f) && (pin.alwaysWritten == nil || pin.alwaysWritten[f.Path]) && isWrittenSince(filepath.Join(at.program.dir, f.Path), began) {
+		_, isOther := pin.otherSources[f.Path]
+		if (pin.covers(f) || isOther) && (pin.alwaysWritten == nil || pin.alwaysWritten[f.Path]) && isWrittenSince(filepath.Join(at.program.dir, f.Path), began) {
 			written[f.Path] = true
 		}
 	}
@@ -262,8 +269,10 @@ func (at *attempt) recordCodeWrites(began time.Time, out sweeps.Outcome) {
 	}
 }
 
+// clockLag is by how much the times of files may lag.
+const clockLag = 10 * time.Millisecond
+
 func isWrittenSince(path string, since time.Time) bool {
-	const clockTick = 10 * time.Millisecond // by which the times of files lag
 	info, err := os.Stat(path)
-	return err == nil && info.ModTime().After(since.Add(-clockTick))
+	return err == nil && info.ModTime().After(since.Add(-clockLag))
 }

@@ -6,27 +6,57 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
+	"swath/internal/fileio"
 	"swath/internal/lazyregexp"
 	"swath/internal/plural"
 	"swath/sweeps"
 	"swath/sweeps/command"
+	"swath/worker/exec"
 	"swath/worker/sharedfiles"
 	"swath/worker/view"
 )
 
-// watchWrites watches what one of a sweep's first trials writes in its project, from now on. If the sweep may get more outputs, this worker
-// also watches until some attempts have ended here, and longer once a model was shared, because its path may vary with a parameter.
-func (at *attempt) watchWrites(dir string) {
+// watchWrites watches what the attempt writes and loads in its project, from now on. The first trials of a sweep, and the first attempts on this
+// worker, are watched more closely.
+func (at *attempt) watchWrites(cmd exec.Command) {
+	const firstAttempts = 4
+	dir := cmd.Dir
 	if at.task.Trainer != "" || at.isSecondaryNode() {
 		return
 	}
-	watched := 4
-	if len(at.task.AddedOutputs) > 0 {
-		watched = 200
+	if at.task.SavedFunctionDir() != "" && at.opens == nil {
+		at.followOpens(dir, time.Now())
 	}
-	if at.start.Ref.Index < firstTrials || (at.task.ReportsModelUse && at.writeWatcherFor(dir).EndedAttempts() < watched) {
-		at.fileWatch = at.writeWatcherFor(dir).Begin(at.start.Ref.TrialKey, at.start.Params)
+	if isFirstTrial := at.start.Ref.Index < firstTrials; isFirstTrial || at.task.ReportsModelUse {
+		w, words := at.writeWatcherFor(dir), []string(nil)
+		if at.start.Ref.Attempt > 1 { // a retry may find its model at any path of the command
+			words = slices.DeleteFunc(at.pathsOutsideProject(cmd, dir), func(path string) bool { return fileio.Contains(at.agent.home.root, path) })
+		}
+		at.fileWatch, at.watchedDir = w.Begin(at.start.Ref.TrialKey, at.start.Params, isFirstTrial || w.EndedAttempts() < firstAttempts, words...), dir
+	}
+}
+
+// adoptWatch is watchWrites for an attempt that an earlier agent started at a time. Without a directory or a time, nothing is watched.
+func (at *attempt) adoptWatch(saved attemptRecord, began, ended time.Time) {
+	dir := saved.Dir
+	if dir == "" || began.IsZero() || at.task.Trainer != "" || at.isSecondaryNode() {
+		return
+	}
+	at.watchedDir = dir
+	at.followOpens(dir, began)
+	if at.task.ReportsModelUse {
+		at.fileWatch = at.writeWatcherFor(dir).Adopt(at.start.Ref.TrialKey, at.start.Params, began, ended, saved.IsAlone)
+	}
+}
+
+// endWatching says that the script has ended. Only the first call counts.
+func (at *attempt) endWatching() {
+	at.endOpens()
+	if at.fileWatch != nil && !at.hasEndedWatch {
+		at.hasEndedWatch = true
+		at.fileWatch.End(at.pythonReads())
 	}
 }
 
@@ -45,8 +75,10 @@ func (at *attempt) writeWatcherFor(dir string) *sharedfiles.Watcher {
 	return a.writeWatchers.GetOrCompute(runKey{sweep: at.start.Ref.Sweep, dir: dir}, func() *sharedfiles.Watcher {
 		return sharedfiles.New(sharedfiles.Config{
 			Dir: dir, Root: at.projectRoot(dir), Outputs: at.task.Outputs,
-			SweepLabel: safeName(at.task.Sweep), SweepCreated: at.task.SweepCreated, RunningTrials: running,
-			MayLoadModel: sync.OnceValue(func() bool { return command.MayLoadModel(openProgram(dir, at.task).Sources()) }),
+			SweepLabel: safeName(at.task.Sweep), SweepCreated: at.task.SweepCreated, RunningTrials: running, Goal: at.task.Goal,
+			MayLoadModel: sync.OnceValue(func() bool {
+				return at.task.SavedFunctionDir() != "" || command.MayLoadModel(openProgram(dir, at.task).Sources())
+			}),
 		})
 	})
 }
@@ -86,7 +118,7 @@ func (at *attempt) functionSharedFilesHint(f *functionSummary, c *sharedfiles.Co
 func (at *attempt) privateCopyRemedy(dir string, files []string) string {
 	project := at.outputPaths(dir)
 	if view.MaySearch(at.searchableText()) {
-		project.HidesFromSearch = func(entries sweeps.Outputs) bool { return at.checkView(dir, entries) != nil }
+		project.HidesFromSearch = func(entries sweeps.Outputs) bool { return at.checkView(dir, entries, at.searchableText()) != nil }
 	}
 	return at.writeWatcherFor(dir).Remedy(project, files...)
 }

@@ -49,6 +49,7 @@ func (at *attempt) enterView(cmd exec.Command) (exec.Command, error) {
 	at.pooledDir = nil // the view may leave files anywhere in the attempt's directories
 	store := at.uploads.CheckpointDir
 	project := at.viewProject(cmd.Dir)
+	project.StartingModels = at.task.StartingModels()
 	for _, f := range at.delivery.Files {
 		if f.InPlace {
 			f.Keys = slices.DeleteFunc(slices.Clone(f.Keys), at.values.Program.HasOption)
@@ -189,7 +190,7 @@ func (at *attempt) closeView(out sweeps.Outcome) {
 	}
 	listed := strings.Join(at.task.Outputs, ", ")
 	err := at.view.Close(fallbackDirIn(at.dir))
-	at.fileWatch.End() // only now does the project have the new files of the view
+	at.endWatching() // only now does the project have the new files of the view
 	switch hiddenInput := at.hiddenInputHint(out); {
 	case err != nil:
 		at.unstoredHint = sweeps.Hintf(sweeps.WarnOutput, "worker %s cannot store all files that the trial wrote, and keeps them in %s: %v",

@@ -32,7 +32,7 @@ type obstacle struct {
 
 // planNewSearch returns how the sweep of t continues with a file that changes only its search. If it must not, it returns nil, and the
 // obstacle. f is the file as a version of the sweep.
-func planNewSearch(ctx context.Context, cl *home.Client, f *sweepfile.File, st *sweeps.SweepStatus, t Target) (_ *newSearch, found obstacle, err error) {
+func planNewSearch(ctx context.Context, cl *home.Client, f *sweepfile.File, st *sweeps.SweepStatus, t Target, changes sweeps.Changes) (_ *newSearch, found obstacle, err error) {
 	isInterrupted := !t.ended && cl.Offline
 	mayChange := t.ended || (isInterrupted && !t.change.ChangesSpace) // the interrupted trials may be outside the new space
 	if !mayChange || st.Counts.Finished == 0 || !sweepfile.IsSubmittedByUser(cl, st) {
@@ -42,7 +42,7 @@ func planNewSearch(ctx context.Context, cl *home.Client, f *sweepfile.File, st *
 	if err := cl.Trials(ctx, string(st.ID), func(t *sweeps.Trial) bool { trials = append(trials, t); return true }); err != nil {
 		return nil, found, err
 	}
-	inputs := describeOtherInputs(ctx, cl, f, st, trials)
+	inputs := describeOtherInputs(st, changes)
 	text := cmp.Or(inputs, describeEarlyEnd(f.Spec, st, t), describeOtherSettings(f, st, t), describeWinnerOutside(ctx, cl, f, t, trials))
 	if text != "" {
 		return nil, obstacle{text, inputs != ""}, nil
@@ -97,14 +97,14 @@ func describeOtherSettings(f *sweepfile.File, st *sweeps.SweepStatus, t Target) 
 }
 
 // describeOtherInputs says why the results of new trials may not be comparable with a sweep's; "" if nothing suggests that.
-func describeOtherInputs(ctx context.Context, cl *home.Client, f *sweepfile.File, st *sweeps.SweepStatus, trials []*sweeps.Trial) string {
-	if change := f.DescribeCodeOrDataChange(ctx, cl, st.Sweep); change != "" {
-		return "it " + change
+func describeOtherInputs(st *sweeps.SweepStatus, changes sweeps.Changes) string {
+	if reason := changes.ReasonToStartAnew(sweeps.ActionWiden); reason != "" {
+		return "it " + reason
 	}
-	if st.AllWarnings.MixedResultsError(st.Name) != nil {
+	if st.HasMixedResults() {
 		return "its results are mixed"
 	}
-	return f.DescribeUncomparableInputs(ctx, cl, st.Sweep, trials)
+	return ""
 }
 
 // describeWinnerOutside names a trial that the file does not have, and that could win; "" for none. With another objective, or without one
@@ -134,7 +134,7 @@ func describeWinnerOutside(ctx context.Context, cl *home.Client, f *sweepfile.Fi
 
 // beginNewSearch runs the trials that the edit has given to an ended sweep.
 func (a *Runner) beginNewSearch(ctx context.Context, cl *home.Client, f *sweepfile.File, t Target, st *sweeps.SweepStatus) error {
-	a.Note("%s continues after its %s, with the changes to %s; after a change of data or packages, start afresh with --name",
+	a.Note("%s continues after its %s, with the changes to %s; to start afresh, pass --name",
 		t.Name, console.TrialCount(st.TrialsBeforeSearch), t.describeChangedKeys())
 	if err := a.resendChangedFiles(ctx, cl, f, t, st); err != nil || st.State.Terminal() {
 		return err

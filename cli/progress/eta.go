@@ -180,7 +180,7 @@ func (a *Follower) EarlierTrialTimes(ctx context.Context, f *sweepfile.File) (ti
 		return times, ""
 	}
 	for _, sw := range all { // the latest first
-		if !sweepfile.IsNumberedName(sw.Name, f.Spec.Name) || !f.OwnsSweep(sw.Sweep) || f.DescribeCodeOrDataChange(ctx, cl, sw.Sweep) != "" {
+		if !sweepfile.IsNumberedName(sw.Name, f.Spec.Name) || !f.OwnsSweep(sw.Sweep) || f.ChangesToContinue(ctx, cl, sw, false).ReasonToStartAnew(sweeps.ActionContinue) != "" {
 			continue
 		}
 		asked := 0

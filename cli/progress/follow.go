@@ -139,7 +139,7 @@ func (e *sweepOutcome) isFailure(file *spec.Spec, opt Options) bool {
 	}
 	needsResult := goals != nil || e.State == sweeps.SweepCancelled
 	lacksObjective := e.PausedForObjective && file.AwaitsObjective()
-	failsByPause := e.State == sweeps.SweepPaused && (opt.FailOnPause || lacksObjective || e.AllWarnings.Has(sweeps.WarnSpoiled))
+	failsByPause := e.State == sweeps.SweepPaused && (opt.FailOnPause || lacksObjective || e.AllWarnings.HasModelTrouble())
 	return (needsResult && !hasResult) || (len(e.missingMetrics) > 0 && opt.Strict) || failsByPause
 }
 

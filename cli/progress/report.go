@@ -242,7 +242,9 @@ func (e *sweepOutcome) nextStep(file *spec.Spec, slotsFlag string) string {
 	switch {
 	case e.State == sweeps.SweepRunning:
 		return "" // the note on the interruption has the step
-	case e.HasMixedResults() && (e.State.Terminal() || e.AllWarnings.Has(sweeps.WarnSpoiled)):
+	case e.HasMixedResults() && e.AllWarnings.Has(sweeps.WarnUsersModel): // each answer needs a line of its own
+		return e.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnUsersModel })[0].Fix
+	case e.HasMixedResults() && (e.State.Terminal() || e.AllWarnings.HasModelTrouble()):
 		var fixes []string
 		for _, w := range e.AllWarnings.AboutMix() {
 			fixes = append(fixes, w.Fix)

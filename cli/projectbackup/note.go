@@ -100,3 +100,20 @@ func writeScript(path string, commands []string) error {
 	}
 	return fileio.Replace(path, []byte(text))
 }
+
+// RestoreCommand returns the command that restores a file which has changed since a sweep began; empty if it has not, or has no copy.
+func (s Store) RestoreCommand(id sweeps.SweepID, path string) string {
+	dir := s.backupDir(id)
+	m, err := readManifest(dir)
+	if err != nil {
+		return ""
+	}
+	for _, f := range m.Files {
+		if f.hasCopy(dir) && !f.IsSuperseded && fileio.SameFile(pathIn(m.Root, f.Path), path) {
+			if _, isIntact := m.compare(dir, f); !isIntact {
+				return m.restoreCommand(dir, f)
+			}
+		}
+	}
+	return ""
+}

@@ -26,6 +26,9 @@ func (f *File) backUpProject(ctx context.Context, homeDir string, id sweeps.Swee
 	sweepFile, _ := filepath.Abs(f.Path)
 	task, backups := f.Spec.Task(), projectbackup.Open(homeDir)
 	project := f.openForDestinations()
+	if err := f.checkStartingModels(project.Dir); err != nil {
+		return "", nil, err
+	}
 	destinations, paths := f.sharedDestinations(project, cmp.Or(name, f.Spec.Name)), []string(nil)
 	for _, d := range destinations {
 		paths = append(paths, d.Path)

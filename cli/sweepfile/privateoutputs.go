@@ -84,7 +84,9 @@ func (f *File) hiddenFilesNote() string {
 		return ""
 	}
 	files, more := view.HiddenFiles(f.WorkDir, f.Spec.Outputs)
-	files = slices.DeleteFunc(files, func(file string) bool { return slices.Contains(f.Spec.Settings, file) })
+	files = slices.DeleteFunc(files, func(file string) bool {
+		return slices.Contains(f.Spec.Settings, file) || slices.ContainsFunc(f.Spec.Task().StartingModels(), func(model string) bool { return isInPath(file, model) })
+	})
 	list := strings.Join(files[:min(len(files), maxListed)], ", ")
 	switch {
 	case len(files) == 0:

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"github.com/spf13/pflag"
 
@@ -45,6 +46,19 @@ func (f *File) CheckReuse(reuse *bool) error {
 		return nil
 	}
 	return f.Spec.CheckReuseAllowed()
+}
+
+// outdatedSweeps returns the user's sweeps of this directory and program whose results the file must not reuse. The coordinator compares the rest.
+func (f *File) outdatedSweeps(ctx context.Context, cl *home.Client) (ids []sweeps.SweepID) {
+	all, _ := cl.Sweeps(ctx) // the request that follows reports the error
+	for _, st := range all {
+		isCandidate := st.Finished > 0 && IsSubmittedByUser(cl, st) && f.OwnsSweep(st.Sweep) && f.hasProgramOf(st.Sweep)
+		isComparedAnyway := func(c sweeps.Change) bool { return c.Kind == sweeps.ChangeOfCode || c.Kind == sweeps.ChangeOfData } // for each trial
+		if isCandidate && slices.DeleteFunc(f.ChangesSince(ctx, cl, st), isComparedAnyway).ReasonToStartAnew(sweeps.ActionReuse) != "" {
+			ids = append(ids, st.ID)
+		}
+	}
+	return ids
 }
 
 // maxDigestedFileSize bounds the files of a program that are read for its digest, in bytes. The digest of a larger file covers
@@ -114,7 +128,7 @@ func (a *Loader) PrintReusePreview(ctx context.Context, f *File) error {
 	}
 	defer cl.Close()
 	code := sweeps.Code{Version: f.codeVersion(), Config: f.configRule(), SeedName: f.SeedName()}
-	reusable, checked, err := cl.CountReusable(ctx, sweeps.Submission{Source: f.Source, File: f.Path, Program: f.ProgramDigest(), Code: code})
+	reusable, checked, err := cl.CountReusable(ctx, sweeps.Submission{Source: f.Source, File: f.Path, Program: f.ProgramDigest(), Code: code, OutdatedSweeps: f.outdatedSweeps(ctx, cl)})
 	if err != nil {
 		return err
 	}

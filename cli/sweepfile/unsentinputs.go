@@ -72,7 +72,7 @@ func (f *File) namedInputs() []string {
 	if t, ok := builtin.Lookup(f.Spec.Trainer); ok {
 		return f.imageDirs(t)
 	}
-	return outputpaths.Open(f.WorkDir, code.RepositoryOf(f.WorkDir), f.Spec.Task(), f.firstParams()...).NamedInputs()
+	return outputpaths.OpenForDestinations(f.WorkDir, code.RepositoryOf(f.WorkDir), f.Spec.Task(), f.firstParams()...).NamedInputs()
 }
 
 // imageDirs returns the image directories of a built-in trainer's trials.

@@ -67,8 +67,8 @@ func (s *codeService) GetSourceText(ctx context.Context, r *pb.GetSourceTextRequ
 }
 
 func (s *codeService) CompareCode(_ context.Context, r *pb.CompareCodeRequest) (*pb.CompareCodeResponse, error) {
-	list, err := s.c.CompareCode(r.GetSweep(), wire.SourceTextFromProto(r.GetProject()))
-	return wire.DifferencesToProto(list), err
+	found, err := s.c.CompareCode(r.GetSweep(), wire.ProjectStateFromProto(r))
+	return wire.ProjectComparisonToProto(found), err
 }
 
 func (s *codeService) receiveCode(stream grpc.BidiStreamingServer[pb.UploadCodeRequest, pb.UploadCodeResponse]) error {

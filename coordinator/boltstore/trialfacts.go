@@ -27,7 +27,7 @@ func appendFacts(b []byte, t *sweeps.Trial) []byte {
 	facts := &storev1.TrialFacts{Unranked: string(t.Unranked), PreviousUnranked: string(t.PreviousUnranked), StopKind: string(t.Pruning.Kind)}
 	var outcomes []*storev1.OutcomeFacts
 	for _, o := range outcomesOf(t) {
-		f := &storev1.OutcomeFacts{Cause: string(o.Cause), NamesRetry: o.NamesRetry, LeftModel: o.LeftModel, OutputUnsent: o.OutputUnsent}
+		f := &storev1.OutcomeFacts{Cause: string(o.Cause), NamesRetry: o.NamesRetry, OutputUnsent: o.OutputUnsent}
 		outcomes = append(outcomes, f)
 		if proto.Size(f) > 0 {
 			facts.Outcomes = slices.Clip(outcomes)
@@ -51,7 +51,7 @@ func decodeFacts(encoded []byte, t *sweeps.Trial) error {
 	outcomes := outcomesOf(t)
 	for i, f := range facts.Outcomes[:min(len(facts.Outcomes), len(outcomes))] {
 		o := outcomes[i]
-		o.Cause, o.NamesRetry, o.LeftModel, o.OutputUnsent = sweeps.Cause(f.Cause), f.NamesRetry, f.LeftModel, f.OutputUnsent
+		o.Cause, o.NamesRetry, o.OutputUnsent = sweeps.Cause(f.Cause), f.NamesRetry, f.OutputUnsent
 	}
 	return nil
 }

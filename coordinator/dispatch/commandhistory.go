@@ -17,7 +17,7 @@ func (s *State) RecordCommand(at time.Time, id sweeps.SweepID, ev Event, isByUse
 	}
 	requestsVersion := isByUser
 	switch e := ev.(type) {
-	case Resume, Edit, Relabel, SetSeedName:
+	case Resume:
 	case Rerun:
 		if len(e.NewTrials) == 0 {
 			record.Commands.Reruns.Add(at)

@@ -30,8 +30,7 @@ func (AddOutputs) event() {}
 // ModelsReviewed answers ReviewModels.
 type ModelsReviewed struct {
 	ReviewModels
-	Obstacle    string
-	Spoiled     []sweeps.AttemptRef
+	Review      sweeps.ModelReview
 	PauseReason string // empty if the sweep continues
 }
 
@@ -39,7 +38,7 @@ func (ModelsReviewed) event() {}
 
 // recordModelUse records what a worker has observed about the models of an attempt that has ended.
 func (s *State) recordModelUse(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) {
-	if !sw.policy.MayAddOutputs || !sw.RecordModelUse(t, out) {
+	if !sw.policy.ReviewsModels || !sw.RecordModelUse(t, out) {
 		return
 	}
 	s.markDirty(sw)
@@ -59,7 +58,7 @@ func (s *State) awaitsModelReview(sw *sweep) bool {
 	return sw.isModelReviewDue()
 }
 
-func (sw *sweep) isModelReviewDue() bool { return sw.ModelWatch.IsDue && sw.policy.MayAddOutputs }
+func (sw *sweep) isModelReviewDue() bool { return sw.ModelWatch.IsDue && sw.policy.ReviewsModels }
 
 func (s *State) onAddOutputs(now time.Time, e AddOutputs) {
 	if sw := s.sweeps[e.Sweep]; sw != nil {
@@ -76,7 +75,8 @@ func (s *State) onModelsReviewed(now time.Time, e ModelsReviewed) {
 	if sw == nil {
 		return
 	}
-	sw.ModelWatch.Obstacle, sw.ModelWatch.Spoiled = e.Obstacle, e.Spoiled
+	sw.ModelWatch.AddShared(e.Review.Shared)
+	sw.ModelWatch.Obstacle, sw.ModelWatch.Spoiled, sw.ModelWatch.Questions = e.Review.Obstacle, e.Review.Spoiled, e.Review.Questions
 	if sw.modelQuestion == e.Question {
 		sw.ModelWatch.IsDue, sw.modelQuestion = false, 0
 	}

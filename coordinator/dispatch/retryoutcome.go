@@ -34,7 +34,7 @@ func (sw *sweep) judgeRetry(t *sweeps.Trial, out sweeps.Outcome, metrics map[str
 	earlier := earlierCrashOf(t)
 	keepCrash := func(endOfRetry string) {
 		out.Class, out.ExitCode, out.Hint = earlier.Outcome.Class, earlier.Outcome.ExitCode, earlier.Outcome.Hint
-		out.Cause, out.LeftModel, out.OutputUnsent = earlier.Outcome.Cause, earlier.Outcome.LeftModel, earlier.Outcome.OutputUnsent
+		out.Cause, out.OutputUnsent = earlier.Outcome.Cause, earlier.Outcome.OutputUnsent
 		nameRetriedCrash(&out, earlier, endOfRetry)
 	}
 	hasOtherError := out.Class.UsesRetry() && !out.OK() && sw.errorKindOf(out) != sw.errorKindOf(earlier.Outcome)

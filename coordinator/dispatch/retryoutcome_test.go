@@ -82,20 +82,3 @@ func TestAnInterruptedTrialGetsNoSecondChance(t *testing.T) {
 		}
 	}
 }
-
-func TestACrashThatLeftAModelGetsNoSecondChance(t *testing.T) {
-	t.Parallel()
-	for _, message := range []string{"Bus error", refusedError} {
-		l := newOneGPULab(t)
-		l.script = func(s Start) (time.Duration, sweeps.Outcome) {
-			if s.Ref.Index != 1 || s.Ref.Attempt > 1 {
-				return time.Minute, sweeps.Outcome{Class: sweeps.ClassOK}
-			}
-			out := exitWith(message)
-			out.LeftModel = true
-			return time.Minute, out
-		}
-		l.submit("s", "", 5, Policy{}).advanceUntil(func(sw *sweeps.Sweep) bool { return sw.Failed > 0 })
-		l.restartCoordinator().advance().want("s", sweeps.SweepFinished, sweeps.Counts{Finished: 4, Failed: 1})
-	}
-}

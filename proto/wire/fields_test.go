@@ -83,7 +83,7 @@ func TestEveryFieldOfRecords(t *testing.T) {
 			return sweeps.Sweep{}, err
 		}
 		return *got, nil
-	}, cmpopts.IgnoreFields(sweeps.Sweep{}, "TargetReached", "ResumesPromotions", "MetricSource", "CountedLines", "PrintedResults", "Reread", "Yielding", "StoppingTrials", "ContinuedByDefault", "FilesVary", "PackageLists", "MixAcceptedAt"),
+	}, cmpopts.IgnoreFields(sweeps.Sweep{}, "TargetReached", "ResumesPromotions", "MetricSource", "CountedLines", "PrintedResults", "Reread", "Yielding", "StoppingTrials", "ContinuedByDefault", "FilesVary", "PackageLists", "ReadRecords", "OutdatedSweeps", "MixAcceptedAt"),
 		cmpopts.IgnoreFields(sweeps.Sweep{}, "Warnings", "GPUFaults", "SetAside", "Reading"), // they are sent as sentences
 		cmpopts.IgnoreFields(sweeps.Sweep{}, "PreparedWorkers", "Recovery", "AwaitsSearchResult", "TrialsWithoutObjective", "EarlierRunTime", "ClosedBySoftLimit", "HadSoftLimit",
 			"AddedByUser", "Cancellation", "ModelWatch", "Commands", "Remeasurements"), // only the coordinator reads them

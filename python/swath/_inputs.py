@@ -222,12 +222,12 @@ class FileTracker:
     def stop_and_classify_files(self, record_inputs: bool) -> PathsByAccessPattern:
         """Stop observing, optionally add to the function's list of inputs, and return files by what happened to them.
 
-        `reread` were written during the trial and then read, `resumed` were read and then written, and `changed` are
-        not as earlier trials read them. `overwritten` were both truncated and read by this process.
+        `reread` were written during the trial and then read, and `resumed` were read and then written.
+        `overwritten` were both truncated and read by this process.
         """
         self._active = False
         known, outputs = _load_recorded_reads_and_writes(self._function_dir)
-        found: dict[str, list[str]] = {"reread": [], "resumed": [], "changed": []}
+        found: dict[str, list[str]] = {"reread": [], "resumed": []}
         found["overwritten"] = sorted(self._truncated.intersection(self._read))
         entries: list[FileEntry] = []
         for path in sorted({*self._named, *self._read, *self._written}):
@@ -245,14 +245,21 @@ class FileTracker:
             elif record_inputs and path not in outputs and all(e["stamp"] != before for e in known.get(path, ())):
                 content = _content_digest(path, now) if now == before else None
                 entries.append({"path": path, "stamp": before, "content": content})
-                earlier = [e["content"] for e in known.get(path, ())]
-                if earlier and content not in earlier and not os.path.isdir(path):
-                    found["changed"].append(path)
         if record_inputs and entries:
             with contextlib.suppress(OSError), open(self._function_dir / INPUTS_FILE, "ab", buffering=0) as f:
                 if f.tell() < MAX_LIST_BYTES:
                     f.write("".join(json.dumps(entry) + "\n" for entry in entries).encode())
         return found
+
+    def list_opens(self) -> list[dict[str, object]]:
+        """Return the record of opened files, in the form of worker/code/overlay.go."""
+        has_gap = self.may_log or len(self._read) >= MAX_FILES  # another process may have read files
+        opens: list[dict[str, object]] = [{"operation": "gap" if has_gap else "start"}]
+        for operation, files in ("read", self._read), ("named", self._named):
+            for path, stamp in files.items():
+                if stamp and not os.path.isdir(path):
+                    opens.append({"operation": operation, "path": path, "size": stamp[0], "modified": stamp[1]})
+        return opens + [{"operation": "write", "path": path} for path in self._written]
 
 
 def stop_tracker_and_write_summary(tracker: FileTracker, function_dir: Path, returned_none: bool) -> None:
@@ -264,6 +271,7 @@ def stop_tracker_and_write_summary(tracker: FileTracker, function_dir: Path, ret
     files = tracker.stop_and_classify_files(record_inputs=function_dir.parent.name == "functions")
     summary = {
         **files,
+        "opens": tracker.list_opens(),
         "dir": tracker.cwd,
         "how": str(function_dir / "how.json"),
         "packages": [

@@ -146,7 +146,7 @@ class Progress:
                 line += f"; one of the best trade-offs is {both} with {configuration}"
             elif value not in (None, "NaN"):
                 line += f"; best {self._metric} {format_table_cell(value)} with {configuration}"
-        elif event["event"] == "end" and event["finished"] and self._metric:
+        elif event["event"] == "end" and event["finished"] and self._metric and not event.get("mixed_results"):
             line += f"; no trial has a value of {self._metric}"
         return line
 

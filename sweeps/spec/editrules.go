@@ -57,6 +57,9 @@ func ClassifyEdit(sw *sweeps.Sweep, before, after *Spec, trials TrialScan) Chang
 	var newSweepKeys, reasons []string
 	for _, key := range c.Keys {
 		edit := keyNamed(key).edit
+		if key == "outputs" && after.onlyAddsOutputsTo(before, sw) { // see [sweeps.ChangeOfOutputs]
+			edit = editable
+		}
 		changesPoints := edit == replans && !sameNode(before.configurationPartOfKey(a, key), after.configurationPartOfKey(b, key))
 		if key == "repeat" {
 			changesPoints = before.Method == Grid && after.Method == Grid // other methods number their draws by it

@@ -44,9 +44,15 @@ func (d *decoder) decodeOutputs(s *Spec, given keyLookup) {
 	}
 }
 
-// MayAddOutputs reports whether swath makes a model private that trials share. As in Optuna, a Python function may use a scratch file.
-func (s *Spec) MayAddOutputs() bool {
-	return s.RunsScript() && !s.sharesOutputs && s.Task().SavedFunctionDir() == ""
+// ReviewsModels reports whether swath keeps trials from loading each other's model.
+func (s *Spec) ReviewsModels() bool { return s.RunsScript() && !s.sharesOutputs }
+
+// onlyAddsOutputsTo reports whether the file has all entries of outputs that the user has written in an earlier version, and more.
+func (s *Spec) onlyAddsOutputsTo(before *Spec, sw *sweeps.Sweep) bool {
+	isRemoved := func(entry string) bool {
+		return !slices.Contains(s.Outputs, entry) && !slices.Contains(sw.AddedOutputs, entry)
+	}
+	return len(s.Outputs) > 0 && !before.sharesOutputs && !slices.ContainsFunc(before.Outputs, isRemoved)
 }
 
 // addOutputs applies the entries that swath has added. A script that uses its checkpoint directory resumes as it did without them.

@@ -73,11 +73,11 @@ func TestAChangedSearchMayNeedANewSweep(t *testing.T) {
 	const first, wider = "--vary lr=0.001,0.1", "--vary lr=0.001,0.1,0.2"
 	for name, c := range map[string]struct{ option, change, flags, reason string }{
 		"the script":                  {change: "echo >>train.py '# edited'", flags: wider, reason: "ran another version of the program"},
-		"another script":              {change: "echo >>plot.py '# edited'", flags: wider, reason: "plot.py changed"},
-		"data":                        {change: "echo 2 >>data/rows.csv", flags: wider, reason: "data has changed"},
-		"data that is moved":          {change: `mv data old && mv "$OUTSIDE/data" data`, flags: wider, reason: "data has changed"},
-		"data elsewhere":              {option: ` --data "$OUTSIDE/data"`, change: `echo 2 >>"$OUTSIDE/data/rows.csv"`, flags: wider, reason: "data has changed"},
-		"data before extend":          {change: "echo 2 >>data/rows.csv; sleep 0.2; swath extend train/best epochs=2 --fresh", flags: wider, reason: "data has changed"},
+		"another script":              {change: "echo >>prepare.sh '# edited'", flags: wider, reason: "prepare.sh changed"},
+		"data":                        {change: "echo 2 >>data/rows.csv", flags: wider, reason: "data changed"},
+		"data that is moved":          {change: `mv data old && mv "$OUTSIDE/data" data`, flags: wider, reason: "data changed"},
+		"data elsewhere":              {option: ` --data "$OUTSIDE/data"`, change: `echo 2 >>"$OUTSIDE/data/rows.csv"`, flags: wider, reason: "data changed"},
+		"data before extend":          {change: "echo 2 >>data/rows.csv; sleep 0.2; swath extend train/best epochs=2 --fresh", flags: wider, reason: "data changed"},
 		"a setting of the first file": {change: "sed -i.old '1s/.*/timeout: 1h/' train.yaml; swath run train.yaml", flags: wider, reason: "differs from train.yaml in timeout too"},
 		"a constant":                  {flags: wider + " --set epochs=2", reason: "differs from the sweep file of train"},
 		"the winner":                  {flags: "--vary lr=0.1,0.2", reason: "its winner, trial 0, is outside the new search space"},
@@ -88,7 +88,7 @@ func TestAChangedSearchMayNeedANewSweep(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			sh := newSearchProject(t)
-			sh.run(searchLine(first)+c.option).Want(t, 0)
+			sh.run("echo >prepare.sh\n"+searchLine(first)+c.option).Want(t, 0)
 			sh.run(c.change+"\n"+searchLine(c.flags)+c.option).Want(t, 0).WantStderr(t, "starting a new sweep, train-2, because", c.reason)
 		})
 	}

@@ -232,6 +232,8 @@ func TestResumeTakesTheEditForARunningSweep(t *testing.T) {
 		p.swath("resume", "s")
 	}).Want(t, 0)
 	p.hasLosses("301 302 33 34")
+	p.hasNoWinner("changed after trials 0-1")
+	p.swath("resume", "s")
 	p.swath("best", "s").WantStdout(t, "x: 3").WantStderr(t, "the results mix versions of the code")
 }
 

@@ -171,4 +171,10 @@ print(f"loss={sys.argv[1]}")
 	p.swath("rerun", "s/0-1")
 	p.swath("best", "s")
 	p.hasNoChange("s")
+
+	if err := os.Rename(filepath.Join(site, "fancy-2.0.dist-info"), filepath.Join(site, "fancy-3.0.dist-info")); err != nil {
+		t.Fatal(err)
+	}
+	p.replaceInFile("3]", "3, 4]")
+	p.swath("run", p.file).WantStderr(t, "starting a new sweep", "fancy (from 2.0 to 3.0)")
 }

@@ -31,6 +31,8 @@ func injectEveryKind(t *testing.T, home string) {
 		for _, kind := range sweeps.WarningKinds() {
 			w := sweeps.Warning{Kind: kind, Trial: 1, Problem: marker(kind), Fix: "fix it"}
 			switch kind {
+			case sweeps.WarnOldCode: // it would withhold the winner, which is trial 1
+				w.Trial = 2
 			case sweeps.WarnHiddenInput: // any other trial with a model would refute it
 				w.Others = []int64{0, 2}
 			case sweeps.WarnMixedResults: // several commands would refuse; see TestDataThatChangesMeanwhileWithholdsTheWinner

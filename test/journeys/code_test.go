@@ -43,7 +43,7 @@ func TestTheCodeChangesEveryDay(t *testing.T) {
 	const scores = "swath results s --columns val_acc --sort width --format csv"
 	followAdvice := func(said string) {
 		t.Helper()
-		advice := laptop.ok("swath best s").WantStderr(t, said).Err
+		advice := laptop.run("swath best s").WantStderr(t, said).Err
 		laptop.ok(strings.Trim(regexp.MustCompile("`swath rerun.*`").FindString(advice), "`") + " && swath watch s")
 		if o := laptop.ok(scores); strings.Contains(o.Err, "changed") || strings.Contains(o.Err, "warning") {
 			t.Errorf("after the advice, the results say: %s", o.Err)
@@ -58,7 +58,7 @@ func TestTheCodeChangesEveryDay(t *testing.T) {
 	if o := laptop.ok("swath rerun s --failed && swath watch s").WantStderr(t, "models/mlp.py changed"); strings.Contains(o.Err, "typo") {
 		t.Errorf("the old error is printed again: %s", o.Err)
 	}
-	followAdvice("note: models/mlp.py changed after trials 0-1")
+	followAdvice("warning: the results mix versions of the inputs: models/mlp.py changed after trials 0-1")
 	laptop.ok("sed -i 's/^score = /score = 2 * /' train.py && swath rerun s/3 && swath watch s")
 	followAdvice("warning: the results mix versions of the code: train.py changed after trials 0-2")
 	laptop.ok(scores).WantStdout(t, "18\n16\n14\n12\n")

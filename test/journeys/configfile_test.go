@@ -47,7 +47,7 @@ func TestAConfigAtAFixedPath(t *testing.T) {
 	laptop.run("swath run sweep.yaml --run-cap 2").Want(t, 2).WantStderr(t, `settings: ["config/train.yaml"]`)
 
 	const counted = "strace -f --seccomp-bpf -c -e trace=%%stat -o ~/calls swath run sweep.yaml --run-cap 2 --slots 1 --name "
-	laptop.ok(counted+"plain --no-check").WantStderr(t, "checkpoints/model.pt", "next:       if the script reads lr, width from config/train.yaml")
+	laptop.ok(counted+"plain --no-check").WantStderr(t, "next:       if the script reads lr, width from config/train.yaml")
 	laptop.checkStatCalls(40_000) // with the backup of about 2,000 files
 
 	left := laptop.read("project/checkpoints/model.pt")

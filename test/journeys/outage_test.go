@@ -98,11 +98,12 @@ func TestASecondChanceEqualsAPlainRun(t *testing.T) {
 	const sweep = "command: [python3, resuming.py, '${x}']\nmethod: grid\nmetric: {name: loss}\nparameters: {x: {values: [1, 2, 3]}}\n"
 	laptop.write("project/resuming.py", resumingScript)
 	laptop.write("project/s.yaml", sweep)
-	laptop.run("swath run s.yaml --slots 1").Want(t, 1).WantStdout(t, "2 finished, 1 failed", "best trial: 0").WantStderr(t, "gets no second chance", "outputs: [")
+	laptop.run("swath run s.yaml --slots 1").Want(t, 0).WantStdout(t, "3 finished", "best trial: 0").WantStderr(t, "swath has added that to `outputs`")
+	laptop.ok("swath results s --columns loss --format csv").WantStdout(t, "7.1\n7.2\n7.3\n")
 
 	laptop.write("project/resuming.py", strings.ReplaceAll(resumingScript, "runs/x{x}", "{sys.argv[3]}"))
 	laptop.write("project/s.yaml", strings.Replace(sweep, "]", ", --output_dir, '../scratch/${sweep}-${index}']", 1))
-	laptop.run("rm ~/crashed? && swath run s.yaml --slots 1").Want(t, 1).WantStdout(t, "2 finished, 1 failed", "best trial: 0")
+	laptop.run("rm ~/crashed? && swath run s.yaml --slots 1").WantStdout(t, "best trial: in doubt").WantStderr(t, "trial 2 may have read", "outside the project")
 
 	laptop.write("project/resuming.py", resumingScript)
 	laptop.write("project/s.yaml", sweep+"outputs: [runs]\n")

@@ -13,6 +13,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"runtime"
@@ -108,6 +109,14 @@ var sharingTrainer = strings.NewReplacer(
   echo "{`,
 ).Replace(sequenceTrainer)
 
+// readingTrainer is sequenceTrainer with an input that Python reads. Each version of it adds inputOffset to the loss.
+var readingTrainer = strings.NewReplacer(
+	"lines=$(awk ", "version=$(python3 read.py) || exit\nlines=$(awk -v version=$version ",
+	"+ 1 / i,", fmt.Sprint("+ 1 / i + version * ", inputOffset, ","),
+).Replace(sequenceTrainer)
+
+const inputOffset = 10
+
 func sequenceLoss(lr, epochs float64) float64 { return (lr-0.3)*(lr-0.3) + 1/epochs }
 
 // sweepKind is a sweep file without its learning rates and run cap, which edits change.
@@ -148,7 +157,7 @@ var sequenceChanges = []string{
 	"import DIR/runs.csv --name imported", "clean s --checkpoints --artifacts",
 	"POST /api/sweeps/s/pause {}", "POST /api/sweeps/s/resume {}", `POST /api/sweeps/s/rerun {"failed":true,"unbegun":true}`,
 	`POST /api/sweeps/s/stop {"indices":[INDEX]}`, `POST /api/sweeps/s/repeat {"indices":[INDEX],"seeds":2}`,
-	"(edit)", "(edit)", "(edit)", "(worker)", "(worker)", "(crash)", "(restore)", "(wait)", "(wait)", "(wait)", "(wait)",
+	"(edit)", "(edit)", "(edit)", "(input)", "(input)", "(worker)", "(worker)", "(crash)", "(restore)", "(wait)", "(wait)", "(wait)", "(wait)",
 }
 
 var sequenceQueries = []string{
@@ -176,6 +185,8 @@ type sequence struct {
 	// hasOpenMetric says that the file leaves its metric open, and that no client follows the sweep when its objective is chosen.
 	hasOpenMetric bool
 	sharesModel   bool // the script is sharingTrainer
+	readsInput    bool // the script is readingTrainer
+	inputVersion  int
 
 	coordinator, worker *harness.Process // worker is nil while it is stopped
 	address, dashboard  string
@@ -191,6 +202,8 @@ func newSequence(t *testing.T, seed uint64) *sequence {
 	}
 	s.hasOpenMetric = seed%5 < 2 && s.kind.allowsOpenMetric()
 	s.sharesModel = seed%7 < 3 && runtime.GOOS == "linux" // elsewhere, the script's source shows no load call
+	_, err := exec.LookPath("python3")
+	s.readsInput = (seed%7 == 3 || seed%7 == 4) && err == nil
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Logf("%s\n%s\n\nreplay it with -run TestRandomSequences -sequence.count 1 -sequence.first %d", s.kind.keys, strings.Join(s.history, "\n"), seed)
@@ -206,6 +219,11 @@ func (s *sequence) play() {
 	s.writeFile("train.sh", sequenceTrainer)
 	if s.sharesModel {
 		s.writeFile("train.sh", sharingTrainer)
+	}
+	if s.readsInput {
+		s.writeFile("train.sh", readingTrainer)
+		s.writeFile("read.py", "print(open('version.txt').read())\n")
+		s.writeFile("version.txt", "0")
 	}
 	s.writeFile("runs.csv", "lr,loss\n0.1,2\n0.2,1\n")
 	s.writeSweep()
@@ -236,6 +254,13 @@ func (s *sequence) step(steps []string) {
 		s.request(kind, path, body)
 	case "(edit)":
 		s.edit()
+	case "(input)":
+		s.inputVersion++
+		s.history = append(s.history, "replace the input")
+		s.writeFile("next.txt", strconv.Itoa(s.inputVersion))
+		if err := os.Rename(filepath.Join(s.dir, "next.txt"), filepath.Join(s.dir, "version.txt")); err != nil {
+			s.t.Fatal(err)
+		}
 	case "(worker)":
 		s.toggleWorker()
 	case "(crash)":
@@ -417,7 +442,7 @@ func (s *sequence) checkResults(status sweepStatus) {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	states := map[string]int{}
+	states, inputVersions := map[string]int{}, map[float64]bool{}
 	for _, row := range rows[1:] {
 		states[row[1]]++
 		if row[1] != "finished" || row[2] != "ok" {
@@ -430,9 +455,15 @@ func (s *sequence) checkResults(status sweepStatus) {
 			}
 			return v
 		}
-		if want := sequenceLoss(number(3), number(4)); !(math.Abs(number(5)-want) < 1e-4) {
+		version := max(0, math.Floor(number(5)/inputOffset))
+		inputVersions[version] = true
+		if want := sequenceLoss(number(3), number(4)) + version*inputOffset; !(math.Abs(number(5)-want) < 1e-4) {
 			s.t.Errorf("trial %s has the loss %q instead of %.6f\n%s\n%s", row[0], row[5], want, table.Out, s.command("explain s/"+row[0]).Out)
 		}
+	}
+	namesInput := strings.Contains(table.Err, "version.txt changed")
+	if (len(inputVersions) > 1 && !namesInput) || (namesInput && s.inputVersion == 0) {
+		s.t.Errorf("the results have %d versions of the input, and say: %s\n%s", len(inputVersions), table.Err, table.Out)
 	}
 	if states["finished"] != status.Finished || states["failed"] != status.Failed || states["running"] > 0 {
 		s.t.Errorf("status has %+v, but results has %v", status, states)

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"swath/internal/chunk"
 	"swath/internal/lazyregexp"
@@ -21,6 +22,17 @@ var (
 	incidentalFile = lazyregexp.New(`(?i)(^|/)\.|(^|/)(readme(\.[^/]*)?|(licen[cs]e|changelog)(\.md|\.txt)?|thumbs\.db|desktop\.ini)$|cache[^/]*$`)
 	logFile        = lazyregexp.New(`(?i)(^|[/._-])(log|log\.txt|nohup\.out)$`)
 )
+
+// cacheFile matches caches, and those formats of prepared data whose writes Python does not see.
+var cacheFile = lazyregexp.New(`(?i)cache|(?:processed|features|embedding).*\.(?:pt|pth|bin|h5)$`)
+
+// IsCache reports whether a relative path with slashes is named like a file that trials build for each other.
+func IsCache(name string) bool { return cacheFile().MatchString(name) }
+
+// MayBeInput reports whether the content of a file that trials read may decide their results, judging by its relative path with slashes.
+func MayBeInput(name string) bool {
+	return !incidentalFile().MatchString(strings.ReplaceAll(name, "../", "")) && (IsScript(name) || !IsCache(name))
+}
 
 // A dataset may have terabytes, so only a sample of it is read.
 const (

@@ -2,6 +2,7 @@ package code
 
 import (
 	"fmt"
+	"hash/crc32"
 	"io/fs"
 	"os"
 	"strings"
@@ -62,6 +63,26 @@ func startsAsRecorded(content []byte, recorded sweeps.SourceFile) bool {
 	var inode, size uint64
 	_, err := fmt.Sscanf(recorded.Stamp, "%x %x", &inode, &size)
 	return err == nil && size <= uint64(len(content)) && strings.HasPrefix(recorded.Digest, chunk.Digest(content[:size]))
+}
+
+// MaxWholeInput is the size up to which [InputDigest] covers all of a file.
+const MaxWholeInput = 4 << 20
+
+// InputDigest identifies the content of a file that trials read. Of a large one, it has the size and a sample. Unlike [DigestOf], it never depends on times.
+func InputDigest(file string) string {
+	const sampleBytes = 1 << 20
+	info, _ := stampOf(file)
+	if info == nil || info.Size() <= MaxWholeInput {
+		return DigestOf(file)
+	}
+	sum := crc32.NewIEEE()
+	copyBlocks(sum, file, info.Size(), sampleBytes)
+	return fmt.Sprintf("%d bytes with %x", info.Size(), sum.Sum32())
+}
+
+// IsVersionOf reports whether a file was found as a sweep has recorded it.
+func (f FileOpen) IsVersionOf(recorded sweeps.SourceFile) bool {
+	return strings.HasSuffix(recorded.Stamp, fmt.Sprintf(" %x %x", f.Size, f.Modified))
 }
 
 // DigestOf returns the [sweeps.SourceFile.Digest] of a file.

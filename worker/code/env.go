@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"time"
 
 	"swath/internal/environ"
@@ -115,4 +116,9 @@ func sitePackagesIn(dir string) (dirs []string) {
 		dirs = append(dirs, names...)
 	}
 	return dirs
+}
+
+// IsPython reports whether a program is named like a Python interpreter.
+func IsPython(program string) bool {
+	return strings.TrimRight(strings.TrimSuffix(filepath.Base(program), ".exe"), "0123456789.") == "python"
 }

@@ -36,6 +36,11 @@ func IsModel(path string) bool {
 	return isNamedLikeModel(path) || (mayBeModel && !IsCacheName(path) && isTorchFile(path))
 }
 
+// HasModelExtension reports whether a file may be a model, judging by its extension alone.
+func HasModelExtension(path string) bool {
+	return modelFormat().MatchString(path) || anyFormat().MatchString(path)
+}
+
 // HasModelFormat reports whether a file has a format that holds models among other things, such as a pickle, and is not named like data.
 func HasModelFormat(path string) bool { return anyFormat().MatchString(path) && !IsCacheName(path) }
 

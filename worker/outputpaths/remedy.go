@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
 	"swath/internal/fileio"
@@ -96,13 +95,7 @@ func (p Project) OutputsHint(entries sweeps.Outputs) string {
 	if len(p.Outputs) > 0 {
 		instruction = "change the sweep file to"
 	}
-	var quoted []string
-	for _, entry := range entries {
-		if !slices.Contains(quoted, strconv.Quote(entry)) {
-			quoted = append(quoted, strconv.Quote(entry))
-		}
-	}
-	return sweeps.EntryHint(instruction, "outputs: ["+strings.Join(quoted, ", ")+"]")
+	return sweeps.EntryHint(instruction, entries.Line())
 }
 
 // RemedyForInput returns the fix that lets trials see an input which outputs hides, and keeps the other files private.

@@ -32,7 +32,7 @@ func TestTheUsersOwnEditsAreNotShared(t *testing.T) {
 		minutes.Add(1)
 		var found *Collision
 		for _, trial := range trials {
-			trial.End()
+			trial.End(PythonReads{})
 			found = trial.Collision(true)
 		}
 		if (found != nil) != c.shared {
@@ -55,7 +55,7 @@ func TestADirectoryThatIsNamedAfterTheSecond(t *testing.T) {
 		saves(strings.Fields(files)...)(p, 0, 0)
 		var found *Collision
 		for _, trial := range trials {
-			trial.End()
+			trial.End(PythonReads{})
 			found = trial.Collision(true)
 		}
 		if (found != nil) != shared {

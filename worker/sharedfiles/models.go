@@ -8,65 +8,16 @@ import (
 	"unicode/utf8"
 
 	"swath/internal/fileio"
-	"swath/internal/lazyregexp"
 	"swath/sweeps"
 	"swath/worker/outputpaths"
 )
 
-// This file finds the models that trials share, and those that each trial has read. The coordinator draws the consequences.
-
-// read says when a model was opened for reading, and when that version had been written, by the clock of a readLog.
-type read struct {
-	path                string
-	openedAt, writtenAt int
-}
-
-// recordModelReads counts the latest reads for the trials that were running.
-func (w *Watcher) recordModelReads() {
-	for _, r := range w.reads.take() {
-		w.files[r.path].wasRead = true
-		for _, t := range w.trials {
-			switch {
-			case !t.running || r.openedAt < t.startClock:
-			case r.writtenAt < t.startClock || t.hadNeighborAt(r.writtenAt):
-				t.loaded[r.path] = true
-			default:
-				t.readBack[r.path] = true
-			}
-		}
-	}
-}
-
-// hadNeighborAt reports whether another watched trial was running at a time of the read log.
-func (t *Trial) hadNeighborAt(clock int) bool {
-	for _, other := range t.watcher.trials {
-		if other != t && other.startClock <= clock && (other.running || (other.endClock >= clock && other.endTime.After(t.startTime))) {
-			return true
-		}
-	}
-	return false
-}
-
-// recordModelsAtEnd completes the reads of a trial. Where the system shows none, a load call in the source counts.
-func (t *Trial) recordModelsAtEnd() {
-	w := t.watcher
-	w.recordModelReads()
-	for path, f := range w.files {
-		if !f.isModel {
-			continue
-		}
-		if (!f.isFollowed || w.reads.overflowed) && f.isOfSweep(w) && w.MayLoadModel() {
-			t.loaded[path] = !f.foundAt.After(t.startTime)
-			t.readBack[path] = true
-		}
-		t.hasMetModel = t.hasMetModel || f.atAnyWrite[t.key] || (t.loaded[path] && f.isOfSweep(w))
-	}
-}
+// This file finds the models that trials cannot share without harm. The coordinator draws the consequences.
 
 // isOfSweep reports whether a trial may have written the file, which a pretrained model or a dataset has not been.
 func (f *file) isOfSweep(w *Watcher) bool { return f.writes > 0 || f.modTime.After(w.SweepCreated) }
 
-// HasMetModel reports whether a model of the sweep was written or read in the project while the trial ran. The trial must have ended.
+// HasMetModel reports whether the next trial might load or overwrite a model of this one, or share one that it has loaded. The trial must have ended.
 func (t *Trial) HasMetModel() bool {
 	if t == nil {
 		return false
@@ -76,53 +27,107 @@ func (t *Trial) HasMetModel() bool {
 	return t.hasMetModel
 }
 
-// EndedAttempts counts the watched attempts that have ended.
+// HasSaved reports whether a model that some entries cover was saved in the project while the trial ran.
+func (t *Trial) HasSaved(entries sweeps.Outputs) bool {
+	w := t.watcher
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.hasModel(func(path string, _ *file) bool { return t.saves[path] != nil && entries.Covers(w.relativePath(path)) })
+}
+
+// EndedAttempts counts the attempts that have ended.
 func (w *Watcher) EndedAttempts() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.endedCount
 }
 
-// ModelUse returns the models that trials share, with their total size, and what the trial has read. From then on, no collision has these
-// models. completed is as for [Trial.Collision], and isRetry says that the trial has had an earlier attempt, whose model is its own.
-func (t *Trial) ModelUse(completed, isRetry bool) (use sweeps.ModelUse, size int64) {
+// Ending is what the worker knows of an attempt that has ended.
+type Ending struct {
+	Completed, HasCrashed bool
+	IsRetry               bool           // the trial has had an earlier attempt
+	Outputs               sweeps.Outputs // of the attempt
+	Text                  func() string  // its source, its command and its parameters
+	// MayOverwrite says that a model may stay in the project while trials only overwrite it one after another. KeepsBestEpoch says that the
+	// sweep then wants more than the last version, and MustBeRead that even running trials may overwrite it together.
+	MayOverwrite, KeepsBestEpoch, MustBeRead bool
+}
+
+// ModelUse returns what the trial has read, the models that must become private, and the size of its own. From then on, no collision has those models.
+func (t *Trial) ModelUse(end Ending) (use sweeps.ModelUse, size int64) {
 	w := t.watcher
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	t.completed = completed
+	t.completed = end.Completed
+	use.Takeovers, use.Inputs = t.judgeOlderLoads(end)
+	use.IsIncomplete = t.isAdopted && w.MayLoadModel()
+	mayCollide := len(t.loaded) > 0
+	for path := range t.saves {
+		if f := w.files[path]; f.isModel {
+			size += f.size
+			mayCollide = mayCollide || t.isSampled || f.replaced
+		}
+	}
+	if mayCollide && t.wasScanned { // this takes as long as a scan
+		t.findSharedModels(end, use.Takeovers)
+	}
+	for _, takeover := range use.Takeovers {
+		if !takeover.IsSkip || !takeover.PredatesSweep {
+			w.Outputs = appendIfNew(w.Outputs, sweeps.LiteralPattern(takeover.Path))
+		}
+	}
+	use.Shared = slices.Clone(w.sharedModels)
+
+	isReported := func(model string) bool {
+		isUsers := slices.ContainsFunc(use.Takeovers, func(o sweeps.Takeover) bool { return o.PredatesSweep && o.Path == w.relativePath(model) })
+		return (w.files[model].isOfSweep(w) || len(use.Takeovers) > 0) && !isUsers && utf8.ValidString(model)
+	}
+	for _, model := range slices.Sorted(maps.Keys(t.loaded)) {
+		if t.loaded[model] && isReported(model) {
+			use.Loaded = append(use.Loaded, w.relativePath(model))
+		}
+	}
+	for _, model := range slices.Sorted(maps.Keys(t.readBack)) {
+		if !t.loaded[model] && isReported(model) {
+			use.ReadBack = append(use.ReadBack, w.relativePath(model))
+		}
+	}
+	return use, size
+}
+
+func appendIfNew(entries sweeps.Outputs, entry string) sweeps.Outputs {
+	if slices.Contains(entries, entry) {
+		return entries
+	}
+	return append(slices.Clip(entries), entry)
+}
+
+// findSharedModels adds the models that several trials write, if that harms one of them.
+func (t *Trial) findSharedModels(end Ending, takeovers []sweeps.Takeover) {
+	w := t.watcher
 	families := w.fileFamilies()
 	for _, family := range slices.Sorted(maps.Keys(families)) {
 		paths := slices.Sorted(slices.Values(families[family]))
-		sharesSecond := w.sharesTimestampedPath(paths)
+		sharesSecond := t.isSampled && w.sharesTimestampedPath(paths)
 		for _, model := range paths {
-			if !w.files[model].isModel {
+			f, name := w.files[model], w.relativePath(model)
+			if !f.isModel || (end.MustBeRead && !f.wasRead) {
+				continue
+			}
+			losesBestEpoch := end.KeepsBestEpoch && t.saves[model] != nil && t.saves[model].count > t.improvements && t.valueCount > 1 && t.result != t.best
+			isHarmless := end.MayOverwrite && !f.hadConcurrentTrials && !t.loaded[model] && !losesBestEpoch
+			if isHarmless || !utf8.ValidString(model) || w.Outputs.Covers(name) {
 				continue
 			}
 			isRewritten := w.collides(model, family, paths, sharesSecond) && !w.mayBeFalseCollision(model, paths)
-			isShared := isRewritten || t.hasUsedEarlierModel(model, isRetry)
-			isWithinReach := fileio.Contains(w.Root, model) || w.files[model].wasRead // otherwise, the warning's hint is all that helps
-			if isShared && isWithinReach && utf8.ValidString(model) && !w.Outputs.Covers(w.relativePath(model)) {
-				entry := w.entryFor(model, paths)
+			isWithinReach := fileio.Contains(w.Root, model) || t.loaded[model] || t.readBack[model] // otherwise, the warning's hint is all that helps
+			if isWithinReach && (isRewritten || (!end.IsRetry && !end.MayOverwrite && t.hasReplacedUnwatchedModel(model))) {
+				entry := w.entryFor(name, len(paths) > 1 || w.timestampedPrefix(model) != "", takeovers)
 				w.Outputs = append(slices.Clip(w.Outputs), entry)
 				w.sharedModels = append(w.sharedModels, entry)
 			}
 		}
 	}
-	use.Shared = slices.Clone(w.sharedModels)
-	for _, model := range slices.Sorted(maps.Keys(w.files)) {
-		f, name := w.files[model], w.relativePath(model)
-		if use.Shared.Covers(name) && f.writes > 0 {
-			size += f.size
-		}
-		switch {
-		case !f.isOfSweep(w) || !utf8.ValidString(name):
-		case t.loaded[model]:
-			use.Loaded = append(use.Loaded, name)
-		case t.readBack[model]:
-			use.ReadBack = append(use.ReadBack, name)
-		}
-	}
-	return use, size
 }
 
 // mayBeFalseCollision reports whether the evidence that two trials have written a model is enough only for a warning.
@@ -135,27 +140,18 @@ func (w *Watcher) mayBeFalseCollision(model string, paths []string) bool {
 	return mayBeCacheAndTie || mayBeInOwnDir
 }
 
-// hasUsedEarlierModel reports whether the trial has taken over a model that an earlier trial had left, on this worker or on another.
-func (t *Trial) hasUsedEarlierModel(model string, isRetry bool) bool {
+// hasReplacedUnwatchedModel reports whether the trial has replaced a model that a trial of another worker had left.
+func (t *Trial) hasReplacedUnwatchedModel(model string) bool {
 	w, f := t.watcher, t.watcher.files[model]
-	if isRetry {
+	if t.saves[model] == nil || !t.completed || !f.isOfUnwatchedTrial || !f.replaced {
 		return false
 	}
-	if f.atAnyWrite[t.key] {
-		values := w.varyingValueMasker()
-		family := pathFamily(w.relativePath(model), values)
-		isNamedAfterTrial := func(other string, _ *file) bool {
-			return other != model && (filepath.Base(other) == filepath.Base(model) || pathFamily(w.relativePath(other), values) == family)
-		}
-		return t.completed && f.isOfUnwatchedTrial && f.replaced && !w.hasModel(isNamedAfterTrial)
+	values := w.varyingValueMasker()
+	family := pathFamily(w.relativePath(model), values)
+	isNamedAfterTrial := func(other string, _ *file) bool {
+		return other != model && (filepath.Base(other) == filepath.Base(model) || pathFamily(w.relativePath(other), values) == family)
 	}
-	for key := range f.atAnyWrite {
-		if writer := w.trials[key]; writer == nil || writer.running || writer.endTime.After(t.startTime) {
-			return false // it may have read its own model
-		}
-	}
-	// The script has skipped its training, or could not load the weights.
-	return t.loaded[model] && t.isOtherTrialsWork(model) && (f.replaced || outputpaths.HasModelName(filepath.Base(model)))
+	return !w.hasModel(isNamedAfterTrial)
 }
 
 func (w *Watcher) hasModel(matches func(path string, f *file) bool) bool {
@@ -167,20 +163,16 @@ func (w *Watcher) hasModel(matches func(path string, f *file) bool) bool {
 	return false
 }
 
-// checkpointDir matches the name of a directory that has one checkpoint, such as checkpoint-500.
-var checkpointDir = lazyregexp.New(`(?i)(?:checkpoint|ckpt|epoch|step)[-_=]?\d+$`)
-
-// entryFor returns the entry of outputs for a shared model. That of a series covers the later epochs too, unless it would hide an input.
-func (w *Watcher) entryFor(model string, family []string) string {
-	name := w.relativePath(model)
+// entryFor returns the entry of outputs for a model's relative path. That of a series covers the later epochs too, unless it would hide an input.
+func (w *Watcher) entryFor(name string, isSeries bool, takeovers []sweeps.Takeover) string {
 	series := outputpaths.NumberWildcardPattern(name)
-	if checkpointDir().MatchString(path.Base(path.Dir(name))) { // the script looks for the directory, and needs its other files
+	if seriesMember(name) != path.Base(name) { // the script looks for the directory, and needs its other files
 		series = path.Dir(series)
 	}
 	hidesInput := w.hasModel(func(other string, f *file) bool {
-		return f.wasRead && f.writes == 0 && sweeps.Outputs{series}.Covers(w.relativePath(other))
+		isTakenOver := slices.ContainsFunc(takeovers, func(o sweeps.Takeover) bool { return o.Path == w.relativePath(other) })
+		return f.wasRead && !f.isOfSweep(w) && !isTakenOver && sweeps.Outputs{series}.Covers(w.relativePath(other))
 	})
-	isSeries := len(family) > 1 || w.timestampedPrefix(model) != ""
 	if !isSeries || hidesInput {
 		return sweeps.LiteralPattern(name)
 	}

@@ -5,6 +5,7 @@ package sharedfiles
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"swath/sweeps"
 )
@@ -43,11 +44,58 @@ func TestModelUse(t *testing.T) {
 					step(p, i, epoch)
 				}
 			}
-			trial.End()
-			use, _ = trial.ModelUse(true, false)
+			trial.End(PythonReads{})
+			use, _ = trial.ModelUse(Ending{Completed: true, Text: func() string { return "" }})
 		}
 		if got := fmt.Sprint(use.Shared, use.Loaded, use.ReadBack); got != c.want {
 			t.Errorf("%s: the use is %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestWhichOlderModelsATrialTakesOver(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		load, save, text string
+		lacksScore       bool
+		python           PythonReads
+		want             string
+	}{
+		"the same file":               {load: "last.pt", save: "last.pt", want: "last.pt"},
+		"a series":                    {load: "out/epoch_2.pt", save: "out/epoch_3.pt", want: "out/epoch_[0-9]*.pt"},
+		"directories":                 {load: "checkpoint-5/model.safetensors", save: "checkpoint-9/model.safetensors", want: "checkpoint-[0-9]*"},
+		"no score":                    {load: "last.pt", lacksScore: true, want: "last.pt"},
+		"a pickle":                    {load: "agent.pkl", save: "agent.pkl", want: "agent.pkl"},
+		"a base model":                {load: "base.pt", save: "last.pt"},
+		"a stage that is named":       {load: "stage1.pt", save: "stage2.pt", text: `load("stage1.pt")`},
+		"a teacher":                   {load: "net50.pt", save: "net18.pt", text: `{"teacher":"net50"}`},
+		"a backbone that diverges":    {load: "Linear.pt", lacksScore: true},
+		"results":                     {load: "all_runs.pkl", save: "all_runs.pkl"},
+		"a cache":                     {load: "processed/train.pt", save: "processed/train.pt"},
+		"the read of a backup":        {load: "last.pt", save: "last.pt", python: PythonReads{IsComplete: true}},
+		"a read that Python may lack": {load: "last.safetensors", save: "last.safetensors", python: PythonReads{IsComplete: true}, want: "last.safetensors"},
+	} {
+		p := newProject(t, c.load)
+		p.SweepCreated = p.clock.Add(time.Microsecond)
+		trial := p.begin(0)
+		p.read(c.load)
+		if c.save != "" {
+			p.write(c.save, "a trial's.")
+		}
+		if !c.lacksScore {
+			trial.RecordValue("loss", 1, true)
+		}
+		trial.End(c.python)
+		use, _ := trial.ModelUse(Ending{Completed: true, Text: func() string { return c.text }})
+		got := ""
+		for _, takeover := range use.Takeovers {
+			got += takeover.Entry
+			if !takeover.PredatesSweep || takeover.IsSkip != c.lacksScore {
+				t.Errorf("%s: the takeover is %+v", name, takeover)
+			}
+		}
+		if got != c.want {
+			t.Errorf("%s: the entry is %q, want %q", name, got, c.want)
 		}
 	}
 }
@@ -58,11 +106,11 @@ func TestAModelThatANeighborSavedCountsAsLoaded(t *testing.T) {
 	p := newProject(t)
 	first, second := p.begin(0), p.begin(1)
 	p.write("last.pt", "the first trial's")
-	first.End()
+	first.End(PythonReads{})
 	p.read("last.pt")
 	p.write("last.pt", "the second trial's")
-	second.End()
-	if use, _ := second.ModelUse(true, false); len(use.Loaded) != 1 {
+	second.End(PythonReads{})
+	if use, _ := second.ModelUse(Ending{Completed: true, Text: func() string { return "" }}); len(use.Loaded) != 1 {
 		t.Errorf("the use is %+v", use)
 	}
 }

@@ -33,7 +33,7 @@ func TestSavedFilesAreThoseThatDifferBetweenTrials(t *testing.T) {
 					}
 					p.write("history", p.read("history")+fmt.Sprintln(first+i))
 					saves(strings.Fields(saved)...)(p, first+i, 0)
-					trial.End()
+					trial.End(PythonReads{})
 					trial.Collision(true)
 				}
 			}
@@ -56,8 +56,8 @@ func TestTiedTrialsShareAModelOfWhichOneVersionWasSeen(t *testing.T) {
 		p.write("checkpoints/net.pth", "the last version")
 		a.RecordValue("loss", 0.5, true)
 		b.RecordValue("loss", second, true)
-		a.End()
-		b.End()
+		a.End(PythonReads{})
+		b.End(PythonReads{})
 		a.Collision(true)
 		if c := b.Collision(true); (c != nil) != want {
 			t.Errorf("with the results 0.5 and %v, the collision is %+v", second, c)

@@ -7,9 +7,11 @@
 //   - The file's content was replaced. A cache that is written once or always alike is not, and neither is a log that is appended to.
 //   - The trials cannot each have had their own file of that kind, such as model-1.pt and model-2.pt; see collision.go.
 //
-// models.go finds the shared files that are models, and who has read them. attribution.go has the exceptions: files that the user may be saving, and directories that are named after the current second.
+// models.go finds the shared files that are models, loads.go who has read which model, and takeover.go what it did with an older one.
+// attribution.go has the exceptions: files that the user may be saving, and directories that are named after the current second.
 //
-// Directories are scanned when a watched trial begins and ends. In between, Linux reports each write, and other systems are polled.
+// Directories are scanned when a trial begins and ends, unless that would slow down short trials. In between, Linux reports each write, and
+// other systems are polled.
 package sharedfiles
 
 import (
@@ -27,7 +29,6 @@ import (
 	"swath/internal/fileio"
 	"swath/sweeps"
 	"swath/worker/code"
-	"swath/worker/outputpaths"
 )
 
 // Config says what a Watcher watches.
@@ -44,6 +45,7 @@ type Config struct {
 	RunningTrials func() []sweeps.TrialKey
 	// MayLoadModel reports whether the script's source has a load call.
 	MayLoadModel func() bool
+	Goal         sweeps.Goal // of the objective; empty if it is not known
 }
 
 // Watcher follows the files that the trials of one sweep write in one directory. Its methods may be called by any goroutine.
@@ -51,20 +53,26 @@ type Watcher struct {
 	Config
 	startTime time.Time
 
-	mu           sync.Mutex
-	trials       map[sweeps.TrialKey]*Trial // the latest attempt of each
-	outsidePaths []string                   // the paths outside Root that parameters name
-	files        map[string]*file           // by absolute path
-	dirs         map[string]*directory      // likewise
-	activeCount  int                        // how many attempts run; a superseded one may still run beside its trial's next
-	endedCount   int
-	reads        readLog
-	sharedModels sweeps.Outputs       // the entries that ModelUse has found
-	events       *notifier            // nil while none runs
-	collision    *Collision           // the first one; all trials report it, so that there is one warning
-	missedDir    string               // a directory that a scan could not finish
-	oldModels    map[string]time.Time // when each model from before the sweep was written, by absolute path
-	now          func() time.Time
+	mu            sync.Mutex
+	trials        map[sweeps.TrialKey]*Trial // the latest attempt of each, without those that ended long ago
+	outsidePaths  []string                   // the paths outside Root that parameters name
+	files         map[string]*file           // by absolute path
+	dirs          map[string]*directory      // likewise
+	activeCount   int                        // how many attempts run; a superseded one may still run beside its trial's next
+	endedCount    int
+	recent        []*Trial      // those of trials that are not sampled, the oldest first
+	latest        *Trial        // the one that began last
+	lastScan      time.Time     // when the last scan of all roots ended
+	scanTime      time.Duration // how long it took
+	idleTimer     *time.Timer   // ends the notifications; nil if none was needed yet
+	hasOverwrites bool          // a trial has replaced a model
+	reads         readLog
+	sharedModels  sweeps.Outputs       // the entries that ModelUse has found
+	events        *notifier            // nil while none runs, or has just run
+	collision     *Collision           // the first one; all trials report it, so that there is one warning
+	missedDir     string               // a directory that a scan could not finish
+	oldModels     map[string]time.Time // when each model from before the sweep was written, by absolute path
+	now           func() time.Time
 }
 
 // Trial is an attempt that is watched. The methods of a nil Trial do nothing.
@@ -85,6 +93,14 @@ type Trial struct {
 	readFiles            []string           // the files of earlier trials that were read, and not written, while it ran
 	startClock, endClock int                // of the watcher's readLog
 	loaded, readBack     map[string]bool    // see sweeps.ModelUse
+	olderLoads           map[string]version // the models that it loaded as they were before its start
+	saves                map[string]*save   // the files that were written while it ran
+	improvements         int                // how many values of the objective were the best so far
+	best                 float64
+	isSampled            bool // it is one of the first, which get the checks that cost more than a short trial
+	isAdopted            bool // it began before the watcher
+	wasScanned           bool // at its end
+	hadNeighbor          bool // another trial was running at one of the saves
 	hasMetModel          bool
 }
 
@@ -100,6 +116,9 @@ type file struct {
 	replaced            bool        // a write changed the content, instead of adding to it
 	unread              bool        // its access time was set back after the last write
 	foundAt             time.Time
+	savedAt             time.Time // when this version was seen, if a trial was running
+	// isPickle says that it may be a model with a plain name, and isStored that its last version has a copy in a trial's checkpoint.
+	isPickle, isStored bool
 	// isFollowed says that the system reports the reads of a model. isOfUnwatchedTrial says that it was first found with a time after the submission.
 	isModel, isFollowed, wasRead, isOfUnwatchedTrial bool
 	// samples counts the writes whose content was read before the next write began, and overwrites those that trials have reported.
@@ -117,6 +136,10 @@ type directory struct {
 const (
 	// maxFiles bounds the memory of a watcher.
 	maxFiles = 50_000
+	// maxRecentTrials does too, and so the time for each trial.
+	maxRecentTrials = 200
+	// scanShare is how many times as long as a scan the trials run between two scans, at least.
+	scanShare = 30
 	// clockTolerance is how far the clock of a file server may be behind.
 	clockTolerance = time.Minute
 )
@@ -129,31 +152,64 @@ func New(cfg Config) *Watcher {
 	}
 }
 
-// Begin watches an attempt. Call it before the script starts.
-func (w *Watcher) Begin(key sweeps.TrialKey, params sweeps.Params) *Trial {
+// Begin watches an attempt. Call it before the script starts. Only a sampled one can show a [Collision] of other files than models.
+// Like the values of its parameters, the words may name paths outside the project.
+func (w *Watcher) Begin(key sweeps.TrialKey, params sweeps.Params, isSampled bool, words ...string) *Trial {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.activeCount++
-	if w.activeCount == 1 {
-		w.events = newNotifier(w.onChange, w.rescan)
+	if w.events == nil {
+		w.events, w.lastScan = newNotifier(w.onChange, w.rescan), time.Time{}
 	}
-	w.scan(w.roots())
-	for _, leaf := range params.Leaves() {
-		if path := w.outsidePath(leaf.Path, leaf.Value); path != "" && !slices.Contains(w.outsidePaths, path) {
+	w.scanIfDue(isSampled, w.lastScan)
+	named := params.Leaves()
+	for _, word := range words {
+		named = append(named, sweeps.Leaf{Path: filepath.Base(word), Value: word})
+	}
+	for _, leaf := range named {
+		if path := w.outsidePath(leaf.Path, leaf.Value); path != "" && !slices.Contains(w.outsidePaths, path) && len(w.outsidePaths) < maxRecentTrials {
 			w.outsidePaths = append(w.outsidePaths, path)
 			w.scanOutsidePath(path)
 		}
 	}
-	t := &Trial{watcher: w, key: key, params: params, running: true, startTime: w.now(), result: math.NaN(), scores: map[string]float64{}}
-	t.loaded, t.readBack = map[string]bool{}, map[string]bool{}
+	t := &Trial{watcher: w, key: key, params: params, isSampled: isSampled, running: true, startTime: w.now(), result: math.NaN(), scores: map[string]float64{}}
+	t.loaded, t.readBack, t.olderLoads, t.saves = map[string]bool{}, map[string]bool{}, map[string]version{}, map[string]*save{}
 	w.recordModelReads()
 	t.startClock = w.reads.tick()
-	w.trials[key] = t
+	w.trials[key], w.latest = t, t
 	return t
 }
 
+// Adopt watches the rest of an attempt that an earlier worker has started. ended is zero if it still runs, and wasAlone says that no other trial can have run beside it.
+func (w *Watcher) Adopt(key sweeps.TrialKey, params sweeps.Params, began, ended time.Time, wasAlone bool) *Trial {
+	t := w.Begin(key, params, false)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	t.startTime, t.isAdopted, t.hadNeighbor = began, true, !wasAlone
+	for path, f := range w.files {
+		if isLater := !ended.IsZero() && f.modTime.After(ended); isLater && f.isModel {
+			t.hadNeighbor = true // such as a training that the user has run meanwhile
+		} else if !isLater && f.modTime.After(began) {
+			t.saves[path] = &save{count: 1, hasReplaced: true}
+		}
+	}
+	return t
+}
+
+// scanIfDue scans all roots if that is required, or if it takes only a small share of the time since a moment.
+func (w *Watcher) scanIfDue(isRequired bool, since time.Time) (hasScanned bool) {
+	began := time.Now()
+	if !isRequired && began.Sub(since) < scanShare*w.scanTime {
+		return false
+	}
+	w.scan(w.roots())
+	w.lastScan = time.Now()
+	w.scanTime = w.lastScan.Sub(began)
+	return true
+}
+
 // End says that the script has ended. Call it before the next trial takes the slot. Only the first call counts.
-func (t *Trial) End() {
+func (t *Trial) End(python PythonReads) {
 	if t == nil {
 		return
 	}
@@ -163,17 +219,55 @@ func (t *Trial) End() {
 	if !t.running {
 		return
 	}
-	w.scan(w.roots())
-	t.recordReads()
-	t.recordModelsAtEnd()
+	t.wasScanned = w.scanIfDue(t.isSampled || len(python.Models) > 0, slices.MinFunc([]time.Time{t.startTime, w.lastScan}, time.Time.Compare))
+	if t.isSampled {
+		t.recordReads()
+	}
+	t.recordModelsAtEnd(python)
 	w.endedCount++
 	t.running, t.endClock = false, w.reads.tick()
 	t.endTime = w.now()
 	w.activeCount--
-	if w.activeCount == 0 {
-		w.events.close()
-		w.events = nil
-		w.reads.close()
+	w.forgetOldTrials(t)
+	switch {
+	case w.activeCount > 0:
+	case t.isSampled || scanShare*w.scanTime < w.now().Sub(t.startTime):
+		w.stopNotifications()
+	case w.idleTimer == nil: // without notifications, the next short trial would need a scan
+		w.idleTimer = time.AfterFunc(idleTime, w.stopIfIdle)
+	default:
+		w.idleTimer.Reset(idleTime)
+	}
+}
+
+// idleTime is how long notifications continue after a short trial.
+const idleTime = 200 * time.Millisecond
+
+func (w *Watcher) stopIfIdle() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.activeCount == 0 && w.events != nil {
+		w.stopNotifications()
+	}
+}
+
+func (w *Watcher) stopNotifications() {
+	w.events.close()
+	w.events = nil
+	w.reads.close()
+}
+
+// forgetOldTrials adds a trial that has ended to the recent ones, and drops the oldest if they are too many.
+func (w *Watcher) forgetOldTrials(ended *Trial) {
+	if ended.isSampled {
+		return
+	}
+	w.recent = append(w.recent, ended)
+	if oldest := w.recent[0]; len(w.recent) > maxRecentTrials {
+		w.recent = w.recent[1:]
+		if w.trials[oldest.key] == oldest {
+			delete(w.trials, oldest.key)
+		}
 	}
 }
 
@@ -186,6 +280,10 @@ func (t *Trial) RecordValue(metric string, value float64, isObjective bool) {
 	defer t.watcher.mu.Unlock()
 	t.scores[metric] = value
 	if isObjective {
+		if t.valueCount == 0 || t.watcher.Goal == "" || t.watcher.Goal.Better(value, t.best) {
+			t.best = value
+			t.improvements++
+		}
 		t.result = value
 		t.valueCount++
 		t.scoreTimes = appendTimeUnlessFull(t.scoreTimes, t.watcher.now())
@@ -347,8 +445,10 @@ func (w *Watcher) recordIfWritten(path string) {
 		w.files[path] = f
 	}
 	isChanged := info.Size() != f.size || !info.ModTime().Equal(f.modTime)
-	f.isModel = f.isModel || (isChanged && outputpaths.IsModel(path))
-	if f.isModel {
+	if isChanged && !f.isModel {
+		f.isModel, f.isPickle = w.isModel(path), w.isPlainPickle(path)
+	}
+	if f.mayBeModel() {
 		w.recordModelReads()
 		f.isFollowed = w.reads.follow(path, isChanged)
 	}
@@ -356,15 +456,16 @@ func (w *Watcher) recordIfWritten(path string) {
 		return
 	}
 	isOld := f.size == 0 && w.predatesSweep(info) // an earlier scan did not reach it
-	f.size, f.modTime = info.Size(), info.ModTime()
+	before := f.version()
+	f.size, f.modTime, f.savedAt, f.isStored = info.Size(), info.ModTime(), time.Time{}, false
 
 	running := w.runningTrials()
 	if len(running) == 0 || isOld {
 		if f.isModel && f.modTime.Before(w.SweepCreated) {
 			w.oldModels[path] = f.modTime
-		} else if f.isModel && f.writes == 0 {
+		} else if f.mayBeModel() && f.writes == 0 && f.modTime.After(w.SweepCreated) {
 			f.isOfUnwatchedTrial = true
-			f.content, _ = readSample(path, f.content, f.isModel)
+			f.content, _ = readSample(path, f.content, true)
 		}
 		return
 	}
@@ -379,7 +480,12 @@ func (w *Watcher) recordIfWritten(path string) {
 		}
 	}
 
-	content, differs := readSample(path, f.content, f.isModel)
+	content, differs := readSample(path, f.content, f.mayBeModel())
+	for key := range running {
+		// An old file has no sample, because it may be one of thousands.
+		w.trials[key].recordSave(path, before, differs || (before.size > 0 && f.content == nil && content != nil), len(running) > 1)
+	}
+	f.savedAt = w.now()
 	if after, err := os.Stat(path); err == nil && after.ModTime().Equal(f.modTime) {
 		f.samples++
 	}
@@ -398,7 +504,9 @@ func (f *file) recordWrite(during trialSet) {
 		f.atAllWrites = maps.Clone(during)
 	}
 	f.hadConcurrentTrials = f.hadConcurrentTrials || len(during) > 1
-	maps.Copy(f.atAnyWrite, during)
+	if len(f.atAnyWrite) < maxRecentTrials {
+		maps.Copy(f.atAnyWrite, during)
+	}
 	maps.DeleteFunc(f.atAllWrites, func(key sweeps.TrialKey, _ bool) bool { return !during[key] })
 }
 
@@ -428,9 +536,13 @@ func (t *Trial) recordReads() {
 				}
 			}
 		}
-		// Most systems record only the first read after a write.
-		f.unread = os.Chtimes(path, info.ModTime().Add(-time.Second), time.Time{}) == nil
+		f.resetAccessTime(path)
 	}
+}
+
+// resetAccessTime makes the next read visible, because most systems record only the first one after a write.
+func (f *file) resetAccessTime(path string) {
+	f.unread = os.Chtimes(path, f.modTime.Add(-time.Second), time.Time{}) == nil
 }
 
 func (w *Watcher) absolutePath(path string) string {

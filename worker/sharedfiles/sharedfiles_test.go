@@ -25,7 +25,7 @@ type project struct {
 func newProject(t *testing.T, existing ...string) *project {
 	p := &project{t: t, clock: time.Now()}
 	dir := filepath.Join(t.TempDir(), "repository", "code")
-	p.Watcher = New(Config{Dir: dir, Root: filepath.Dir(dir), RunningTrials: func() []sweeps.TrialKey { return p.others }, MayLoadModel: func() bool { return false }})
+	p.Watcher = New(Config{Dir: dir, Root: filepath.Dir(dir), RunningTrials: func() []sweeps.TrialKey { return p.others }, MayLoadModel: func() bool { return true }})
 	for _, name := range append(existing, "train.py") {
 		p.write(name, "the user's")
 	}
@@ -58,7 +58,7 @@ func (p *project) remedy(options sweeps.Params, files ...string) string {
 }
 
 func (p *project) begin(i int) *Trial {
-	return p.Begin(sweeps.TrialKey{Sweep: "s", Index: int64(i)}, sweeps.Params{"lr": 0.1 * float64(i+1), "opt": []string{"adam", "sgd"}[i%2], "model": "Linear"})
+	return p.Begin(sweeps.TrialKey{Sweep: "s", Index: int64(i)}, sweeps.Params{"lr": 0.1 * float64(i+1), "opt": []string{"adam", "sgd"}[i%2], "model": "Linear"}, true)
 }
 
 // sweep runs four trials of three epochs, so many at a time, and returns the collision.
@@ -74,7 +74,7 @@ func (p *project) sweep(slots int, script func(p *project, trial, epoch int)) (c
 			}
 		}
 		for _, t := range trials {
-			t.End()
+			t.End(PythonReads{})
 			c = t.Collision(true)
 		}
 	}
@@ -177,7 +177,7 @@ func TestPrunedTrialsOverwriteTheWinnersModel(t *testing.T) {
 	for i := range 2 {
 		trial := p.begin(i)
 		saves("model.pt")(p, i, 0)
-		trial.End()
+		trial.End(PythonReads{})
 		c = trial.Collision(i == 0)
 	}
 	if c == nil || c.Concurrent {
@@ -203,9 +203,9 @@ func TestConcurrentTrialsThatWereStopped(t *testing.T) {
 				stopped.RecordValue("loss", 1, true)
 			}
 		}
-		stopped.End()
+		stopped.End(PythonReads{})
 		stopped.Collision(false)
-		completed.End()
+		completed.End(PythonReads{})
 		if found := completed.Collision(true); (found != nil) != c.shared {
 			t.Errorf("%+v: the collision is %+v", c, found)
 		}
@@ -219,13 +219,13 @@ func TestAScriptThatSkipsItsTraining(t *testing.T) {
 		first := p.begin(0)
 		p.write("model.pt", "weights")
 		first.RecordValue("loss", 0.5, true)
-		first.End()
+		first.End(PythonReads{})
 		second := p.begin(1)
 		if err := os.Chtimes(filepath.Join(p.Dir, "model.pt"), p.clock.Add(time.Second), time.Time{}); err != nil { // as a read does
 			t.Fatal(err)
 		}
 		second.RecordValue("loss", map[bool]float64{true: 0.5, false: 0.6}[sameResult], true)
-		second.End()
+		second.End(PythonReads{})
 		if c := second.Collision(true); (c != nil && c.Read) != (sameResult && runtime.GOOS == "linux") {
 			t.Errorf("with the same result %t, the collision is %+v", sameResult, c)
 		}
@@ -253,7 +253,7 @@ func TestSkippedTrainingWithTwoSlotsAndNoObjective(t *testing.T) {
 			for metric, value := range values {
 				trial.RecordValue(metric, value, false)
 			}
-			trial.End()
+			trial.End(PythonReads{})
 			return trial.Collision(true)
 		}
 		writer, neighbor := p.begin(0), p.begin(1)
@@ -283,7 +283,7 @@ func TestLookingForAModelIsNoTrialsRead(t *testing.T) {
 		trial := p.begin(i)
 		p.write(fmt.Sprintf("clf_%d.pkl", i), "weights")
 		trial.RecordValue("acc", 0.5, true)
-		trial.End()
+		trial.End(PythonReads{})
 		if c := trial.Collision(true); c != nil {
 			t.Errorf("after trial %d, the collision is %+v", i, c)
 		}
@@ -311,7 +311,7 @@ func TestWritesOfRunningTrialsAreSeen(t *testing.T) {
 		})
 	}
 	for i, trial := range trials {
-		trial.End()
+		trial.End(PythonReads{})
 		if c := trial.Collision(true); (c != nil && c.Concurrent) != (i == 1) {
 			t.Errorf("after trial %d, the collision is %+v", i, c)
 		}
@@ -354,7 +354,7 @@ func TestOverwritesInTheSameInstant(t *testing.T) {
 		}
 		var collision *Collision
 		for i, trial := range trials {
-			trial.End()
+			trial.End(PythonReads{})
 			if i < c.writers {
 				trial.RecordOverwrites([]string{filepath.Join(p.Dir, "m.pt")})
 			}

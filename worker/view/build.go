@@ -42,15 +42,9 @@ func (v *View) build(p Project) (err error) {
 		return err
 	}
 	for _, file := range p.PinnedFiles { // the mirror keeps what the tree has
-		name := path.Join(v.Work, file)
-		if err := os.MkdirAll(filepath.Dir(v.inView(name)), 0o755); err != nil {
+		if err := v.copyIntoView(filepath.Join(p.PinnedDir, file), path.Join(v.Work, file)); err != nil {
 			return err
 		}
-		info, err := copyAndStat(filepath.Join(p.PinnedDir, file), v.inView(name))
-		if err != nil {
-			return err
-		}
-		v.Copies[name] = stampOf(info)
 	}
 	v.PartialDirs, err = mirror.Mirror{
 		From: v.Top, To: v.treeDir(), Root: v.Root, Work: v.Work,
@@ -62,6 +56,31 @@ func (v *View) build(p Project) (err error) {
 		Copies: func(file string) bool { return sources[file] || code.IsScript(file) },
 		Copy:   v.copySource,
 	}.Build()
+	for _, model := range p.StartingModels {
+		err = errors.Join(err, v.copyIntoView(filepath.Join(p.Dir, model), path.Join(v.Work, model)))
+	}
+	return err
+}
+
+// copyIntoView copies a file or a directory to a name, unless the view has that file.
+func (v *View) copyIntoView(from, name string) error {
+	if fileio.IsDir(from) {
+		entries, err := os.ReadDir(from)
+		for _, e := range entries {
+			err = errors.Join(err, v.copyIntoView(filepath.Join(from, e.Name()), path.Join(name, e.Name())))
+		}
+		return err
+	}
+	if v.Copies[name] != (stamp{}) {
+		return nil
+	}
+	if err := os.MkdirAll(filepath.Dir(v.inView(name)), 0o755); err != nil {
+		return err
+	}
+	info, err := copyAndStat(from, v.inView(name))
+	if err == nil {
+		v.Copies[name] = stampOf(info)
+	}
 	return err
 }
 

@@ -15,6 +15,11 @@ import (
 // parentName stands for .. in the checkpoint directory, so that ../out/model.pt is stored as _up/out/model.pt.
 const parentName = "_up"
 
+// PathInStore returns where a checkpoint directory has an output, whose name is relative to the working directory.
+func PathInStore(store, name string) string {
+	return filepath.Join(store, filepath.FromSlash(strings.ReplaceAll("/"+name, "/..", "/"+parentName)))
+}
+
 // Sync updates the checkpoint directory with the outputs of a running script.
 func (v *View) Sync() error {
 	v.mu.Lock()
@@ -94,8 +99,7 @@ func (v *View) storeListed(outputs map[string]fs.FileInfo) (err error) {
 	}
 	for name, info := range outputs {
 		if v.Stored[name] == "" {
-			inStore := strings.ReplaceAll("/"+relativeName(v.Dir(), v.inView(name)), "/..", "/"+parentName)
-			v.Stored[name] = relativeName(v.Store, unusedPath(filepath.Join(v.Store, filepath.FromSlash(inStore))))
+			v.Stored[name] = relativeName(v.Store, unusedPath(PathInStore(v.Store, relativeName(v.Dir(), v.inView(name)))))
 			changed = true
 		}
 		err = errors.Join(err, v.storeFile(name, info))

@@ -4,7 +4,7 @@
 //
 //   - Source files are copies, because scripts resolve their own location and write beside it.
 //   - Outputs start absent. The script creates them as real files, because it may rename, remove or recreate them. A directory that is
-//     listed by name and exists in the project starts with only its source files.
+//     listed by name and exists in the project starts with only its source files. An output that the key data also lists starts as a copy.
 //   - The config files of the key settings have the trial's parameters (settings.go).
 //   - Everything else is a symbolic link, so datasets stay shared. Package mirror decides which directories are real.
 //
@@ -44,8 +44,10 @@ type Project struct {
 	// PinnedFiles are copied from PinnedDir instead of Dir. Their paths are relative to both.
 	PinnedDir   string
 	PinnedFiles []string
-	Paths       *PathFinder // finds the paths that are redirected in EditedFiles; nil for none
-	Slot        string      // the slot whose path the view should have, or [AnySlot]; empty for its own path
+	// StartingModels are the files or directories among Outputs of which the view has a copy, by their paths relative to Dir.
+	StartingModels []string
+	Paths          *PathFinder // finds the paths that are redirected in EditedFiles; nil for none
+	Slot           string      // the slot whose path the view should have, or [AnySlot]; empty for its own path
 	// AwaitSlot waits a moment while another view has that slot, and reports whether to try again.
 	AwaitSlot func(path string) bool
 }
@@ -227,6 +229,11 @@ func (s *state) nameOf(file string) (name string, inRepository bool) {
 		return "", false
 	}
 	return relativeName(s.Top, resolved), true
+}
+
+// NameInWorkDir returns the path of a file of the view relative to its working directory, with slashes.
+func (v *View) NameInWorkDir(file string) (name string, isInView bool) {
+	return relativeName(v.Dir(), file), fileio.Contains(v.treeDir(), file)
 }
 
 // Written returns the paths of the files that the script has created in the view, including restored outputs.

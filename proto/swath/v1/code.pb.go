@@ -132,7 +132,11 @@ func (x *GetSourceTextResponse) GetRun() *Run {
 type CompareCodeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Sweep         string                 `protobuf:"bytes,1,opt,name=sweep,proto3" json:"sweep,omitempty"`
-	Project       *SourceText            `protobuf:"bytes,2,opt,name=project,proto3" json:"project,omitempty"` // needs no text
+	Project       *SourceText            `protobuf:"bytes,2,opt,name=project,proto3" json:"project,omitempty"`   // needs no text
+	Reads         *SourceText            `protobuf:"bytes,3,opt,name=reads,proto3" json:"reads,omitempty"`       // the files that an earlier response has named as inputs, as the project has them
+	Packages      string                 `protobuf:"bytes,4,opt,name=packages,proto3" json:"packages,omitempty"` // as in Run, for the interpreter python on host
+	Host          string                 `protobuf:"bytes,5,opt,name=host,proto3" json:"host,omitempty"`
+	Python        string                 `protobuf:"bytes,6,opt,name=python,proto3" json:"python,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -181,9 +185,39 @@ func (x *CompareCodeRequest) GetProject() *SourceText {
 	return nil
 }
 
+func (x *CompareCodeRequest) GetReads() *SourceText {
+	if x != nil {
+		return x.Reads
+	}
+	return nil
+}
+
+func (x *CompareCodeRequest) GetPackages() string {
+	if x != nil {
+		return x.Packages
+	}
+	return ""
+}
+
+func (x *CompareCodeRequest) GetHost() string {
+	if x != nil {
+		return x.Host
+	}
+	return ""
+}
+
+func (x *CompareCodeRequest) GetPython() string {
+	if x != nil {
+		return x.Python
+	}
+	return ""
+}
+
 type CompareCodeResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Differences   []*Warning             `protobuf:"bytes,1,rep,name=differences,proto3" json:"differences,omitempty"`
+	Inputs        []string               `protobuf:"bytes,2,rep,name=inputs,proto3" json:"inputs,omitempty"`                               // the files that the results have read, and that no trial writes
+	HasPackages   bool                   `protobuf:"varint,3,opt,name=has_packages,json=hasPackages,proto3" json:"has_packages,omitempty"` // the results have recorded their packages
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -223,6 +257,20 @@ func (x *CompareCodeResponse) GetDifferences() []*Warning {
 		return x.Differences
 	}
 	return nil
+}
+
+func (x *CompareCodeResponse) GetInputs() []string {
+	if x != nil {
+		return x.Inputs
+	}
+	return nil
+}
+
+func (x *CompareCodeResponse) GetHasPackages() bool {
+	if x != nil {
+		return x.HasPackages
+	}
+	return false
 }
 
 // UploadCodeRequest is a message of the user.
@@ -724,12 +772,18 @@ const file_swath_v1_code_proto_rawDesc = "" +
 	"\aattempt\x18\x02 \x01(\v2\x14.swath.v1.AttemptRefR\aattempt\"b\n" +
 	"\x15GetSourceTextResponse\x12(\n" +
 	"\x04text\x18\x01 \x01(\v2\x14.swath.v1.SourceTextR\x04text\x12\x1f\n" +
-	"\x03run\x18\x02 \x01(\v2\r.swath.v1.RunR\x03run\"Z\n" +
+	"\x03run\x18\x02 \x01(\v2\r.swath.v1.RunR\x03run\"\xce\x01\n" +
 	"\x12CompareCodeRequest\x12\x14\n" +
 	"\x05sweep\x18\x01 \x01(\tR\x05sweep\x12.\n" +
-	"\aproject\x18\x02 \x01(\v2\x14.swath.v1.SourceTextR\aproject\"J\n" +
+	"\aproject\x18\x02 \x01(\v2\x14.swath.v1.SourceTextR\aproject\x12*\n" +
+	"\x05reads\x18\x03 \x01(\v2\x14.swath.v1.SourceTextR\x05reads\x12\x1a\n" +
+	"\bpackages\x18\x04 \x01(\tR\bpackages\x12\x12\n" +
+	"\x04host\x18\x05 \x01(\tR\x04host\x12\x16\n" +
+	"\x06python\x18\x06 \x01(\tR\x06python\"\x85\x01\n" +
 	"\x13CompareCodeResponse\x123\n" +
-	"\vdifferences\x18\x01 \x03(\v2\x11.swath.v1.WarningR\vdifferences\"a\n" +
+	"\vdifferences\x18\x01 \x03(\v2\x11.swath.v1.WarningR\vdifferences\x12\x16\n" +
+	"\x06inputs\x18\x02 \x03(\tR\x06inputs\x12!\n" +
+	"\fhas_packages\x18\x03 \x01(\bR\vhasPackages\"a\n" +
 	"\x11UploadCodeRequest\x12+\n" +
 	"\x05begin\x18\x01 \x01(\v2\x13.swath.v1.BeginCodeH\x00R\x05begin\x12\x14\n" +
 	"\x04data\x18\x02 \x01(\fH\x00R\x04dataB\t\n" +
@@ -805,24 +859,25 @@ var file_swath_v1_code_proto_depIdxs = []int32{
 	12, // 1: swath.v1.GetSourceTextResponse.text:type_name -> swath.v1.SourceText
 	13, // 2: swath.v1.GetSourceTextResponse.run:type_name -> swath.v1.Run
 	12, // 3: swath.v1.CompareCodeRequest.project:type_name -> swath.v1.SourceText
-	14, // 4: swath.v1.CompareCodeResponse.differences:type_name -> swath.v1.Warning
-	5,  // 5: swath.v1.UploadCodeRequest.begin:type_name -> swath.v1.BeginCode
-	15, // 6: swath.v1.BeginCode.code:type_name -> swath.v1.Code
-	4,  // 7: swath.v1.CodeService.UploadCode:input_type -> swath.v1.UploadCodeRequest
-	6,  // 8: swath.v1.CodeService.FindData:input_type -> swath.v1.FindDataRequest
-	7,  // 9: swath.v1.CodeService.LocateData:input_type -> swath.v1.LocateDataRequest
-	0,  // 10: swath.v1.CodeService.GetSourceText:input_type -> swath.v1.GetSourceTextRequest
-	2,  // 11: swath.v1.CodeService.CompareCode:input_type -> swath.v1.CompareCodeRequest
-	10, // 12: swath.v1.CodeService.UploadCode:output_type -> swath.v1.UploadCodeResponse
-	9,  // 13: swath.v1.CodeService.FindData:output_type -> swath.v1.FindDataResponse
-	8,  // 14: swath.v1.CodeService.LocateData:output_type -> swath.v1.LocateDataResponse
-	1,  // 15: swath.v1.CodeService.GetSourceText:output_type -> swath.v1.GetSourceTextResponse
-	3,  // 16: swath.v1.CodeService.CompareCode:output_type -> swath.v1.CompareCodeResponse
-	12, // [12:17] is the sub-list for method output_type
-	7,  // [7:12] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	12, // 4: swath.v1.CompareCodeRequest.reads:type_name -> swath.v1.SourceText
+	14, // 5: swath.v1.CompareCodeResponse.differences:type_name -> swath.v1.Warning
+	5,  // 6: swath.v1.UploadCodeRequest.begin:type_name -> swath.v1.BeginCode
+	15, // 7: swath.v1.BeginCode.code:type_name -> swath.v1.Code
+	4,  // 8: swath.v1.CodeService.UploadCode:input_type -> swath.v1.UploadCodeRequest
+	6,  // 9: swath.v1.CodeService.FindData:input_type -> swath.v1.FindDataRequest
+	7,  // 10: swath.v1.CodeService.LocateData:input_type -> swath.v1.LocateDataRequest
+	0,  // 11: swath.v1.CodeService.GetSourceText:input_type -> swath.v1.GetSourceTextRequest
+	2,  // 12: swath.v1.CodeService.CompareCode:input_type -> swath.v1.CompareCodeRequest
+	10, // 13: swath.v1.CodeService.UploadCode:output_type -> swath.v1.UploadCodeResponse
+	9,  // 14: swath.v1.CodeService.FindData:output_type -> swath.v1.FindDataResponse
+	8,  // 15: swath.v1.CodeService.LocateData:output_type -> swath.v1.LocateDataResponse
+	1,  // 16: swath.v1.CodeService.GetSourceText:output_type -> swath.v1.GetSourceTextResponse
+	3,  // 17: swath.v1.CodeService.CompareCode:output_type -> swath.v1.CompareCodeResponse
+	13, // [13:18] is the sub-list for method output_type
+	8,  // [8:13] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_swath_v1_code_proto_init() }

@@ -2139,6 +2139,7 @@ type Run struct {
 	Files         *RunFiles   `protobuf:"bytes,15,opt,name=files,proto3" json:"files,omitempty"`
 	Texts         *SourceText `protobuf:"bytes,16,opt,name=texts,proto3" json:"texts,omitempty"`       // the record that files.texts names; only from a worker
 	Packages      string      `protobuf:"bytes,17,opt,name=packages,proto3" json:"packages,omitempty"` // the installed packages that the program imports, as NAME==VERSION, sorted and separated by spaces
+	Reads         *SourceText `protobuf:"bytes,18,opt,name=reads,proto3" json:"reads,omitempty"`       // the record that files.reads names; only from a worker
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2292,6 +2293,13 @@ func (x *Run) GetPackages() string {
 	return ""
 }
 
+func (x *Run) GetReads() *SourceText {
+	if x != nil {
+		return x.Reads
+	}
+	return nil
+}
+
 // RunFiles says which files an attempt found, as the differences from a SourceText of its sweep.
 type RunFiles struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2301,6 +2309,7 @@ type RunFiles struct {
 	InSnapshot    bool                   `protobuf:"varint,4,opt,name=in_snapshot,json=inSnapshot,proto3" json:"in_snapshot,omitempty"`
 	Mismatch      string                 `protobuf:"bytes,5,opt,name=mismatch,proto3" json:"mismatch,omitempty"`                                 // why the worker ran the snapshot although it has a checkout
 	WritesUnknown bool                   `protobuf:"varint,6,opt,name=writes_unknown,json=writesUnknown,proto3" json:"writes_unknown,omitempty"` // no worker has compared the files at the end of the attempt
+	Reads         string                 `protobuf:"bytes,7,opt,name=reads,proto3" json:"reads,omitempty"`                                       // the id of the record of the files that Python has read
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2375,6 +2384,13 @@ func (x *RunFiles) GetWritesUnknown() bool {
 		return x.WritesUnknown
 	}
 	return false
+}
+
+func (x *RunFiles) GetReads() string {
+	if x != nil {
+		return x.Reads
+	}
+	return ""
 }
 
 // FileChange is a file or a path of data that differed when an attempt started, or that was written while it ran.
@@ -3129,7 +3145,7 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\aStarted\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12+\n" +
 	"\x03ago\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x03ago\x12\x1f\n" +
-	"\x03run\x18\x03 \x01(\v2\r.swath.v1.RunR\x03run\"\xa9\x03\n" +
+	"\x03run\x18\x03 \x01(\v2\r.swath.v1.RunR\x03run\"\xd5\x03\n" +
 	"\x03Run\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\acommand\x18\x02 \x03(\tR\acommand\x12\x18\n" +
@@ -3148,7 +3164,8 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x06python\x18\x0e \x01(\tR\x06python\x12(\n" +
 	"\x05files\x18\x0f \x01(\v2\x12.swath.v1.RunFilesR\x05files\x12*\n" +
 	"\x05texts\x18\x10 \x01(\v2\x14.swath.v1.SourceTextR\x05texts\x12\x1a\n" +
-	"\bpackages\x18\x11 \x01(\tR\bpackages\"\xce\x01\n" +
+	"\bpackages\x18\x11 \x01(\tR\bpackages\x12*\n" +
+	"\x05reads\x18\x12 \x01(\v2\x14.swath.v1.SourceTextR\x05reads\"\xe4\x01\n" +
 	"\bRunFiles\x12\x18\n" +
 	"\asources\x18\x01 \x01(\tR\asources\x12.\n" +
 	"\achanges\x18\x02 \x03(\v2\x14.swath.v1.FileChangeR\achanges\x12\x14\n" +
@@ -3156,7 +3173,8 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\vin_snapshot\x18\x04 \x01(\bR\n" +
 	"inSnapshot\x12\x1a\n" +
 	"\bmismatch\x18\x05 \x01(\tR\bmismatch\x12%\n" +
-	"\x0ewrites_unknown\x18\x06 \x01(\bR\rwritesUnknown\"d\n" +
+	"\x0ewrites_unknown\x18\x06 \x01(\bR\rwritesUnknown\x12\x14\n" +
+	"\x05reads\x18\a \x01(\tR\x05reads\"d\n" +
 	"\n" +
 	"FileChange\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x16\n" +
@@ -3336,29 +3354,30 @@ var file_swath_v1_worker_proto_depIdxs = []int32{
 	21, // 65: swath.v1.Started.run:type_name -> swath.v1.Run
 	22, // 66: swath.v1.Run.files:type_name -> swath.v1.RunFiles
 	43, // 67: swath.v1.Run.texts:type_name -> swath.v1.SourceText
-	23, // 68: swath.v1.RunFiles.changes:type_name -> swath.v1.FileChange
-	35, // 69: swath.v1.Points.ref:type_name -> swath.v1.AttemptRef
-	39, // 70: swath.v1.Points.points:type_name -> swath.v1.Point
-	47, // 71: swath.v1.Points.source:type_name -> swath.v1.MetricSource
-	48, // 72: swath.v1.Points.kind:type_name -> swath.v1.LineKind
-	35, // 73: swath.v1.PointsAck.ref:type_name -> swath.v1.AttemptRef
-	35, // 74: swath.v1.LogChunk.ref:type_name -> swath.v1.AttemptRef
-	49, // 75: swath.v1.LogChunk.stream:type_name -> swath.v1.LogStream
-	35, // 76: swath.v1.LogAck.ref:type_name -> swath.v1.AttemptRef
-	49, // 77: swath.v1.LogAck.stream:type_name -> swath.v1.LogStream
-	35, // 78: swath.v1.Exited.ref:type_name -> swath.v1.AttemptRef
-	50, // 79: swath.v1.Exited.outcome:type_name -> swath.v1.Outcome
-	38, // 80: swath.v1.Exited.ran:type_name -> google.protobuf.Duration
-	38, // 81: swath.v1.Exited.ago:type_name -> google.protobuf.Duration
-	21, // 82: swath.v1.Exited.run:type_name -> swath.v1.Run
-	35, // 83: swath.v1.Preparing.ref:type_name -> swath.v1.AttemptRef
-	0,  // 84: swath.v1.WorkerService.Session:input_type -> swath.v1.SessionRequest
-	1,  // 85: swath.v1.WorkerService.Session:output_type -> swath.v1.SessionResponse
-	85, // [85:86] is the sub-list for method output_type
-	84, // [84:85] is the sub-list for method input_type
-	84, // [84:84] is the sub-list for extension type_name
-	84, // [84:84] is the sub-list for extension extendee
-	0,  // [0:84] is the sub-list for field type_name
+	43, // 68: swath.v1.Run.reads:type_name -> swath.v1.SourceText
+	23, // 69: swath.v1.RunFiles.changes:type_name -> swath.v1.FileChange
+	35, // 70: swath.v1.Points.ref:type_name -> swath.v1.AttemptRef
+	39, // 71: swath.v1.Points.points:type_name -> swath.v1.Point
+	47, // 72: swath.v1.Points.source:type_name -> swath.v1.MetricSource
+	48, // 73: swath.v1.Points.kind:type_name -> swath.v1.LineKind
+	35, // 74: swath.v1.PointsAck.ref:type_name -> swath.v1.AttemptRef
+	35, // 75: swath.v1.LogChunk.ref:type_name -> swath.v1.AttemptRef
+	49, // 76: swath.v1.LogChunk.stream:type_name -> swath.v1.LogStream
+	35, // 77: swath.v1.LogAck.ref:type_name -> swath.v1.AttemptRef
+	49, // 78: swath.v1.LogAck.stream:type_name -> swath.v1.LogStream
+	35, // 79: swath.v1.Exited.ref:type_name -> swath.v1.AttemptRef
+	50, // 80: swath.v1.Exited.outcome:type_name -> swath.v1.Outcome
+	38, // 81: swath.v1.Exited.ran:type_name -> google.protobuf.Duration
+	38, // 82: swath.v1.Exited.ago:type_name -> google.protobuf.Duration
+	21, // 83: swath.v1.Exited.run:type_name -> swath.v1.Run
+	35, // 84: swath.v1.Preparing.ref:type_name -> swath.v1.AttemptRef
+	0,  // 85: swath.v1.WorkerService.Session:input_type -> swath.v1.SessionRequest
+	1,  // 86: swath.v1.WorkerService.Session:output_type -> swath.v1.SessionResponse
+	86, // [86:87] is the sub-list for method output_type
+	85, // [85:86] is the sub-list for method input_type
+	85, // [85:85] is the sub-list for extension type_name
+	85, // [85:85] is the sub-list for extension extendee
+	0,  // [0:85] is the sub-list for field type_name
 }
 
 func init() { file_swath_v1_worker_proto_init() }

@@ -99,7 +99,6 @@ type OutcomeFacts struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cause         string                 `protobuf:"bytes,1,opt,name=cause,proto3" json:"cause,omitempty"`
 	NamesRetry    bool                   `protobuf:"varint,2,opt,name=names_retry,json=namesRetry,proto3" json:"names_retry,omitempty"`
-	LeftModel     bool                   `protobuf:"varint,3,opt,name=left_model,json=leftModel,proto3" json:"left_model,omitempty"`
 	OutputUnsent  bool                   `protobuf:"varint,4,opt,name=output_unsent,json=outputUnsent,proto3" json:"output_unsent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -149,13 +148,6 @@ func (x *OutcomeFacts) GetNamesRetry() bool {
 	return false
 }
 
-func (x *OutcomeFacts) GetLeftModel() bool {
-	if x != nil {
-		return x.LeftModel
-	}
-	return false
-}
-
 func (x *OutcomeFacts) GetOutputUnsent() bool {
 	if x != nil {
 		return x.OutputUnsent
@@ -173,14 +165,13 @@ const file_swath_store_v1_trial_proto_rawDesc = "" +
 	"\bunranked\x18\x01 \x01(\tR\bunranked\x12\x1b\n" +
 	"\tstop_kind\x18\x02 \x01(\tR\bstopKind\x128\n" +
 	"\boutcomes\x18\x03 \x03(\v2\x1c.swath.store.v1.OutcomeFactsR\boutcomes\x12+\n" +
-	"\x11previous_unranked\x18\x04 \x01(\tR\x10previousUnranked\"\x89\x01\n" +
+	"\x11previous_unranked\x18\x04 \x01(\tR\x10previousUnranked\"|\n" +
 	"\fOutcomeFacts\x12\x14\n" +
 	"\x05cause\x18\x01 \x01(\tR\x05cause\x12\x1f\n" +
 	"\vnames_retry\x18\x02 \x01(\bR\n" +
-	"namesRetry\x12\x1d\n" +
-	"\n" +
-	"left_model\x18\x03 \x01(\bR\tleftModel\x12#\n" +
-	"\routput_unsent\x18\x04 \x01(\bR\foutputUnsentB$Z\"swath/proto/swath/store/v1;storev1b\x06proto3"
+	"namesRetry\x12#\n" +
+	"\routput_unsent\x18\x04 \x01(\bR\foutputUnsentJ\x04\b\x03\x10\x04R\n" +
+	"left_modelB$Z\"swath/proto/swath/store/v1;storev1b\x06proto3"
 
 var (
 	file_swath_store_v1_trial_proto_rawDescOnce sync.Once
