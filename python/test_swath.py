@@ -944,7 +944,7 @@ class Inputs(InDirectory):
             self.assertEqual([value + 2] * 2, [int(row["value"]) for row in swath.results(sweep.name, home=self.home)])
         self.assertIn("train.csv has changed since objective last ran", self.stderr.getvalue())
 
-    def test_a_change_between_trials_is_a_warning(self):
+    def test_a_change_between_trials_withholds_the_winner(self):
         def train(x):
             value = int(Path("data").read_text())
             os.system("echo 1 > data; touch -t 200001010000 data")
@@ -952,7 +952,8 @@ class Inputs(InDirectory):
 
         self.write("data", "0")
         s = swath.run(train, {"x": [1, 2]}, slots=1, home=self.home)
-        self.assertEqual(["input-changed"], [w["kind"] for w in s.warnings])
+        self.assertEqual(["input-changed", "mixed-results"], [w["kind"] for w in s.warnings])
+        self.assertIsNone(s.best)
 
     def test_other_package_versions_are_named(self):
         def train(x):
@@ -1002,7 +1003,11 @@ class Inputs(InDirectory):
             os.mkdir(directory)
             os.chdir(directory)
             s = swath.run(train, {"x": [0, 1], "path": path, "together": slots > 1}, slots=slots, home=self.home)
-            self.assertEqual(["shared"] * (slots - 1), [w["kind"] for w in s.warnings], path)
+            kinds = {w["kind"] for w in s.warnings}
+            if slots == 1:
+                self.assertEqual(set(), kinds, path)
+            else:  # if swath has seen only one of the two saves, it can only warn
+                self.assertTrue(kinds & {"spoiled", "shared"}, (path, kinds))
             os.chdir("..")
 
     def test_only_a_specific_filter_hides_a_warning(self):
