@@ -123,7 +123,7 @@ func (r modelReviewer) foreignModelsOf(t *Trial) Outputs {
 		return nil
 	}
 	report := r.Reports[i]
-	if report.IsIncomplete {
+	if report.IsIncomplete && r.hasPredecessor(t) {
 		return r.Shared
 	}
 	models := report.Loaded
@@ -131,6 +131,14 @@ func (r modelReviewer) foreignModelsOf(t *Trial) Outputs {
 		models = slices.Concat(models, report.ReadBack)
 	}
 	return slices.DeleteFunc(slices.Clone(r.Shared), func(entry string) bool { return !slices.ContainsFunc(models, Outputs{entry}.Covers) })
+}
+
+// hasPredecessor reports whether any other attempt was under way before a trial's last one ended, and so may have left it a model.
+func (r modelReviewer) hasPredecessor(t *Trial) bool {
+	beganBefore := func(a PastAttempt) bool { return a.Attempt > 0 && a.Started.Before(t.Ended) } // also if its start is not known
+	return t.Attempt > 1 || slices.ContainsFunc(r.trials, func(other *Trial) bool {
+		return other != t && slices.ContainsFunc(other.AllAttempts(), beganBefore)
+	})
 }
 
 // findObstacle returns the evidence that outputs cannot make the shared models private; empty for none. affectsAdded says that it is about

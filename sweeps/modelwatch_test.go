@@ -34,6 +34,8 @@ func TestReviewModels(t *testing.T) {
 		"a load":             {attempts: []attempt{{1, 2, &ModelUse{}, ClassOK}, {2, 3, loaded, ClassOK}}, want: "[last.pt] [1] [] false"},
 		"a load that fails":  {attempts: []attempt{{1, 2, &ModelUse{}, ClassOK}, {2, 3, loaded, ClassExit}}, want: "[last.pt] [1] [] false"},
 		"an unwatched load":  {attempts: []attempt{{1, 2, &ModelUse{}, ClassOK}, {2, 3, loaded, ClassOK}, {3, 4, nil, ClassOK}}, want: "[last.pt] [1 2] [] false"},
+		"an unwatched first": {attempts: []attempt{{1, 2, nil, ClassOK}, {2, 3, wrote, ClassOK}}, want: "[last.pt] [] [] false"},
+		"an unwatched rival": {attempts: []attempt{{1, 3, nil, ClassOK}, {2, 4, wrote, ClassOK}}, want: "[last.pt] [0] [] false"},
 		"their own models":   {attempts: []attempt{{1, 2, readBack, ClassOK}, {2, 3, readBack, ClassOK}}, want: "[last.pt] [] [] false"},
 		"side by side":       {attempts: []attempt{{1, 3, readBack, ClassOK}, {2, 4, readBack, ClassOK}}, want: "[last.pt] [0 1] [] false"},
 		"a private attempt":  {attempts: []attempt{{1, 2, loaded, ClassOK}, {3, 4, nil, ClassOK}}, privateAt: 3, want: "[last.pt] [0] [] false"},

@@ -25,7 +25,16 @@ func (c *cluster) copies() (found []checkpoint) {
 	for _, w := range c.workers {
 		found = append(found, copiesBelow(w.home)...)
 	}
-	return slices.Concat(found, c.handedOverCopies(), storedCopies(c.coordinator.home, func(string) bool { return true }), c.sharedCopies())
+	return slices.Concat(found, c.handedOverCopies(), storedCopies(c.coordinator.home, func(string) bool { return true }), c.sharedCopies(), c.replacedCopies())
+}
+
+// replacedCopies returns the checkpoints that a rerun has kept as artifacts. swath reruns trials itself if it takes the user's edits of a
+// model for theirs. The store names an artifact's file by a digest.
+func (c *cluster) replacedCopies() (found []checkpoint) {
+	eachFile(filepath.Join(c.coordinator.home, "gathered"), func(_ string, content []byte) {
+		found = append(found, inFile("state", content)...)
+	})
+	return found
 }
 
 func (c *cluster) handedOverCopies() (found []checkpoint) {
