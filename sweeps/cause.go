@@ -19,6 +19,8 @@ const (
 	CauseJobLimit    Cause = "job-limit"   // it had a whole job, made no progress, and no longer job will come
 	CauseTooLong     Cause = "too-long"    // the same for a second time
 	CauseOvertrained Cause = "overtrained" // it may have trained longer than a plain run
+	// CauseInterference says that another trial may have taken its port or its GPU memory.
+	CauseInterference Cause = "interference"
 )
 
 // RetryClass says which further attempts a trial may get.
@@ -52,6 +54,8 @@ var causes = map[Cause]struct {
 	CauseJobLimit:    {[]Class{ClassPreempted}, RetryFree, "and fails if that happens again"},
 	CauseTooLong:     {[]Class{ClassPreempted}, RetryNever, "it used two whole jobs without progress: "},
 	CauseOvertrained: {[]Class{ClassOK, ClassStopped}, RetryNever, "got its checkpoint, and then seemed to train for the full length again"},
+
+	CauseInterference: {[]Class{ClassExit, ClassSignal, ClassOOM}, RetryFree, "got another attempt alone, because it logged this beside other trials: "},
 }
 
 // Message returns the words that an outcome's message or hint has for the cause.

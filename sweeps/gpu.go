@@ -32,7 +32,20 @@ type GPUShare struct {
 	GPU    string // the device's ID
 	Part   int    // millionths of the device: integers, so that a sum does not depend on the order
 	Memory int64  // bytes of its memory; 0 if it is not known
+	// SharedBy is the sweep whose trials have this share together; mostly empty.
+	SharedBy SweepID `json:",omitempty"`
 }
+
+// Plus returns what two shares of one device take together.
+func (s GPUShare) Plus(other GPUShare) GPUShare {
+	if s.Part == 0 || (s.SharedBy != "" && s.SharedBy == other.SharedBy) {
+		return other
+	}
+	return GPUShare{GPU: s.GPU, Part: s.Part + other.Part, Memory: s.Memory + other.Memory}
+}
+
+// IsExclusive reports whether no other trial can have a part of the device.
+func (s GPUShare) IsExclusive() bool { return s.Part == WholeGPU && s.SharedBy == "" }
 
 // WholeGPU is the Part of a whole device.
 const WholeGPU = 1_000_000
@@ -92,7 +105,8 @@ func (s GPUShare) FitsOn(g GPU, used GPUShare, needs Resources) bool {
 	if needs.GPUMemory > g.Memory || (g.Alone && needs.GPUCount() > 1) {
 		return false // also if the device's memory is not known
 	}
-	return used.Part+s.Part <= WholeGPU && used.Memory+s.Memory <= g.Memory
+	total := used.Plus(s)
+	return total.Part <= WholeGPU && total.Memory <= g.Memory
 }
 
 // CountSuitableGPUs is how many of the devices one trial could get if all were idle. It counts the devices that meet the

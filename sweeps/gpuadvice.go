@@ -42,14 +42,13 @@ func SummarizeUsage(points []Point) ResourceUsage {
 }
 
 // GPUUsageAdvice says how the trials of a sweep could use their GPUs better. It speaks only of trials that had a whole GPU and were
-// measured for a while, and only if all of them agree.
-func GPUUsageAdvice(trials []ResourceUsage) (advice []string) {
+// measured for a while, and only if all of them agree. mayShare says that `gpus: auto` is an option.
+func GPUUsageAdvice(trials []ResourceUsage, mayShare bool) (advice []string) {
 	const (
-		minSamples      = 6  // measurements of a trial
-		maxTrialsPerGPU = 8  // trials on a GPU: more have hardly been tried
-		maxUtilization  = 50 // percent of the time
+		minSamples     = 6  // measurements of a trial
+		maxUtilization = 50 // percent of the time
 	)
-	// If the requests differ between trials, one share for all of them would be wrong.
+	// If the requests differ between trials, one request for all of them would be wrong.
 	otherRequests := slices.ContainsFunc(trials, func(u ResourceUsage) bool { return u.GPUs != 0 && u.GPUs != 1 })
 	trials = slices.DeleteFunc(slices.Clone(trials), func(u ResourceUsage) bool { return u.GPUs != 1 || u.Points < minSamples || math.IsNaN(u.GPU) })
 	if len(trials) == 0 {
@@ -68,21 +67,15 @@ func GPUUsageAdvice(trials []ResourceUsage) (advice []string) {
 	if peakUtilization > maxUtilization || peakUtilization == 0 { // trials that never compute on their GPU would not gain from sharing it
 		return nil
 	}
-	// A tenth of the memory stays free: trials differ.
-	trialsPerGPU := int(min(maxTrialsPerGPU, 0.9*smallestGPU/peakMemory, 100/max(peakUtilization, 1)))
-	if measured := peakMemory > 0 && smallestGPU > 0; measured && trialsPerGPU > 1 && !otherRequests {
-		advice = append(advice, fmt.Sprintf("trials use %s of a GPU's %.0f GiB, at %.0f %% utilization, so %d would fit on one GPU; "+
-			"hint: set `resources: {gpus: %s}` in the sweep file, and give the workers enough slots",
-			formatGiB(peakMemory), smallestGPU, peakUtilization, trialsPerGPU, formatGPUShare(trialsPerGPU)))
+	if hasRoom := peakMemory > 0 && smallestGPU >= 2*roomMargin*peakMemory; hasRoom && mayShare && !otherRequests {
+		advice = append(advice, fmt.Sprintf("trials use %s of a GPU's %.0f GiB, and leave it idle %.0f %% of the time, so several may share it; hint: %s",
+			formatGiB(peakMemory), smallestGPU, 100-peakUtilization, EntryHint("to find out how many, add to the sweep file", "resources: {gpus: auto}")))
 	}
 	if fewestCores >= 0.9 {
 		advice = append(advice, fmt.Sprintf("the GPUs are idle %.0f %% of the time while the CPU is busy; hint: use more data loader workers, or do less preprocessing per step", 100-peakUtilization))
 	}
 	return advice
 }
-
-// formatGPUShare is a part of a GPU so that n trials share one: 0.33 for three.
-func formatGPUShare(n int) string { return FormatValue(math.Floor(100/float64(n)) / 100) }
 
 func formatGiB(n float64) string {
 	if n < 10 {

@@ -50,7 +50,7 @@ const (
 
 // Role returns the role of the metric. value is its value in the trials that are shown.
 func (m MetricInfo) Role(value float64) DisplayRole {
-	isSpeed := IsSpeedMetric(m.Name) || strings.Contains(strings.ToLower(m.Name), "latency") // elsewhere, latency ranks as a goal
+	isSpeed := IsSpeedMetric(m.Name) || DependsOnLoad(m.Name) // elsewhere, latency ranks as a goal
 	switch {
 	case !m.Kind.IsMeasured():
 		return DisplayHidden
@@ -120,6 +120,12 @@ func IsSpeedMetric(metric string) bool {
 		return true
 	}
 	return slices.ContainsFunc(words, isSpeed) && !NamesScore(metric)
+}
+
+// DependsOnLoad reports whether a metric's name is that of a time or a rate that other programs on the machine change. A count of operations is none.
+func DependsOnLoad(metric string) bool {
+	name := strings.ToLower(metric)
+	return strings.Contains(name, "latency") || (IsSpeedMetric(metric) && !strings.Contains(name, "flo"))
 }
 
 // isTestScore reports whether a metric's name is that of a score on the test data.

@@ -32,6 +32,8 @@ type gpuTracker struct {
 	borrowers map[sweeps.AttemptRef]string // the ID of the device that each attempt has borrowed
 
 	refreshMu sync.Mutex // so that no reading replaces a later one
+
+	sample sharedSample
 }
 
 func newGPUTracker(set gpu.Set) *gpuTracker {
@@ -98,7 +100,7 @@ func (at *attempt) gpuEnv(othersUseGPUs bool) []string {
 		return at.optionalGPUEnv()
 	}
 	env := at.agent.gpus.env(at.start.GPUs, othersUseGPUs || at.task.Resources.NoGPU)
-	if len(at.start.GPUs) != 1 || at.start.GPUs[0].Part == sweeps.WholeGPU {
+	if len(at.start.GPUs) != 1 || at.start.GPUs[0].IsExclusive() {
 		return env
 	}
 	// By default, TensorFlow and JAX take most of a shared GPU's memory.

@@ -25,6 +25,8 @@ type attemptMeter struct {
 	startNumber int64              // the count of started scripts at its own start; 0 unless it runs
 	measured    sweeps.Measurement // without the time
 	gpu         gpu.Meter
+	load        meanLoad
+	isAdopted   bool // an earlier agent has started the attempt
 
 	silentSince atomic.Pointer[time.Time] // nil unless this agent has stopped the script for its silence
 }
@@ -48,7 +50,7 @@ func (at *attempt) samplesGPUs() bool {
 }
 
 func (at *attempt) samplesMemory() bool {
-	return at.measures(sweeps.MeasuredMemory) || at.samplesGPUs()
+	return at.measures(sweeps.MeasuredMemory) || at.samplesGPUs() || at.task.Resources.AutoGPU
 }
 
 // saveMeter needs the meter's lock.
@@ -59,6 +61,7 @@ func (at *attempt) saveMeter() {
 
 // restoreMeter continues from what an earlier agent has measured. hasRunAlone says that the script may have run without an agent.
 func (at *attempt) restoreMeter(hasRunAlone bool) {
+	at.meter.isAdopted = true
 	if at.uploads.Measure != nil {
 		var saved savedMeter
 		err := fileio.ReadJSON(filepath.Join(at.dir, meterFile), &saved)
@@ -141,11 +144,12 @@ func (at *attempt) watchPeakMemory(proc process) {
 		}
 		began := time.Now()
 		sample := sweeps.Measurement{Memory: usage.PeakMemoryOfTree(proc.Pid())}
-		if at.samplesGPUs() {
-			reading, _ := gpu.Read(at.haltCtx) // the GPU tracker reports a driver that fails
-			if bytes := at.gpuUsage(reading, at.agent.trialsOnGPUs()).Memory; bytes != nil {
-				sample.GPUMemory = *bytes / sweeps.GiB
+		if at.samplesGPUs() || at.task.Resources.AutoGPU {
+			used := at.gpuUsage(at.readGPUsForSample(), at.agent.trialsOnGPUs())
+			if used.Memory != nil {
+				sample.GPUMemory = *used.Memory / sweeps.GiB
 			}
+			at.addLoad(proc, used)
 		}
 		at.addSample(sample)
 		pause = max(minPause, min(costFactor*time.Since(began), time.Since(proc.StartTime())/minSamples))

@@ -16,7 +16,7 @@ type cachedGPUAdvice struct {
 
 // GPUAdvice returns how the trials of a sweep could use their GPUs better, judging by some of them. Watchers ask often, so the
 // answer is made again at most once a minute, and not for a sweep that has ended.
-func (c *Checks) GPUAdvice(sw *sweeps.Sweep) []string {
+func (c *Checks) GPUAdvice(sw *sweeps.Sweep, mayShare bool) []string {
 	const sampleSize = 8
 	now := c.Now()
 	known, has := c.advice.Get(sw.ID)
@@ -42,7 +42,7 @@ func (c *Checks) GPUAdvice(sw *sweeps.Sweep) []string {
 	if err != nil {
 		c.Log.Warn("cannot compute the resource usage of a sweep's trials", "sweep", sw.Name, "err", err)
 	}
-	known.list = sweeps.GPUUsageAdvice(used)
+	known.list = sweeps.GPUUsageAdvice(used, mayShare)
 	c.advice.Put(sw.ID, known)
 	return known.list
 }

@@ -104,6 +104,8 @@ const (
 	blockedByFailedStarts
 	blockedByPreparation
 	blockedByDriver
+	blockedByTimedTrial
+	blockedByChosenGPU
 )
 
 // workerBlock returns the first reason why the worker must not get trials of the sweep for now.
@@ -119,8 +121,18 @@ func (s *State) workerBlock(sw *sweep, w *worker) workerBlock {
 		return blockedByPreparation
 	case s.wouldFallBackToCPU(sw, w):
 		return blockedByDriver
+	case w.runsTimedTrial(sw):
+		return blockedByTimedTrial
+	case w.hostRunsTrialOnChosenGPU(sw):
+		return blockedByChosenGPU
 	}
 	return workerNotBlocked
+}
+
+// isUnfit reports whether the sweep avoids the worker for another reason than a trial that it runs there.
+func (s *State) isUnfit(sw *sweep, w *worker) bool {
+	block := s.workerBlock(sw, w)
+	return block != workerNotBlocked && block != blockedByTimedTrial && block != blockedByChosenGPU
 }
 
 // followsFailures reports whether trials of the sweep have failed on the worker.
@@ -142,6 +154,10 @@ func (b workerBlock) describe(sw *sweep, w *worker) string {
 	case blockedByDriver:
 		return fmt.Sprintf("worker %s gets no trials that could use a GPU, because its driver does not respond; "+
 			"hint: repair the driver and restart the worker, or add resources: {gpus: 0} to the sweep file", w.Name)
+	case blockedByTimedTrial:
+		return fmt.Sprintf("worker %s runs one trial of this sweep at a time, because their time counts; hint: to run more, pass --slots", w.Name)
+	case blockedByChosenGPU:
+		return sw.Interference.DescribeFixedChoice()
 	default:
 		return ""
 	}

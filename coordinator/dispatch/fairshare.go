@@ -30,10 +30,13 @@ type userShare struct{ slots, gpus int }
 func (s *State) countUserShares() userShares {
 	p := userShares{}
 	for _, sw := range s.sweepOrder {
-		p.add(sw, sw.occupiedSlots)
+		p.add(sw, sw.heldSlots())
 	}
 	return p
 }
+
+// heldSlots is how many slots the sweep's trials count for. A GPU that they share counts once.
+func (sw *sweep) heldSlots() int { return sw.occupiedSlots - sw.joinedTrials }
 
 // add counts further slots of a sweep.
 func (p userShares) add(sw *sweep, slots int) {
@@ -64,7 +67,7 @@ func (sw *sweep) nextSlotCost() int { return slotCost(sw.request.needs) }
 func (s *State) isServedBefore(a, b *sweep) bool {
 	return cmp.Or(
 		cmp.Compare(s.slotsHeldByOwner(a), s.slotsHeldByOwner(b)),
-		cmp.Compare(len(a.running), len(b.running)),
+		cmp.Compare(len(a.running)-a.joinedTrials, len(b.running)-b.joinedTrials),
 		cmp.Compare(a.lastServed, b.lastServed),
 	) < 0
 }
@@ -231,7 +234,7 @@ func (s *State) outranks(a, b *sweep) bool {
 		case s.isFairShareActive() && s.isUserOverdue(a): // what is kept from others is not for the user's small trials
 			return true
 		}
-		return a.occupiedSlots+a.nextSlotCost() <= b.occupiedSlots || s.isOverdue(a, a.lastServed, len(s.sweepOrder))
+		return a.heldSlots()+a.nextSlotCost() <= b.heldSlots() || s.isOverdue(a, a.lastServed, len(s.sweepOrder))
 	}
 	return s.slotsHeldByOwner(a)+a.nextSlotCost() <= s.slotsHeldByOwner(b) || s.isUserOverdue(a)
 }

@@ -106,7 +106,7 @@ func (s *State) endAttemptOnWorker(now, ended time.Time, sw *sweep, w *worker, t
 	s.recordMetricSource(sw, t, out, metrics)
 	s.recordWarnings(sw, t, out)
 	s.dropUnusableCheckpoint(sw, t, out)
-	out.Device, out.Source, out.Resumption = false, nil, nil // as in endAttempt
+	out.Device, out.Source, out.Resumption, out.Interference = false, nil, nil, nil // as in endAttempt
 	t.Machines = slices.Clone(t.Machines)
 	t.Machines[rank].Ended, t.Machines[rank].Outcome = ended, out
 	if rank == 0 {

@@ -93,7 +93,7 @@ func (w *worker) hasQueueRoom(priority int) bool {
 // place. Whichever of its running trials ends first must leave enough resources, because the
 // worker starts queued trials without asking.
 func (w *worker) canQueue(r *request) bool {
-	if r.noPrefetch || r.needs.Machines > 1 || r.needs.WantsGPU() || w.impliesGPU(r.needs) || w.busySlots() < w.Slots {
+	if r.noPrefetch || r.needs.Machines > 1 || r.needs.WantsGPU() || w.ImpliesGPU(r.needs) || w.busySlots() < w.Slots {
 		return false
 	}
 	for other := range w.requestCounts {

@@ -39,7 +39,8 @@ func (s *State) waitsForResults(sw *sweep) bool {
 	if sw.policy.ResourcesOf != nil && sw.LargestRequest.IsZero() && len(sw.running) == 0 {
 		return false // a launcher needs a request to size the first worker
 	}
-	return len(s.sweepOrder) == 1 && s.smallestRequest(sw).freeWorkers.firstMatch(func(w *worker) bool { return s.mayAssignTo(w, sw) }) == nil
+	hasFreeWorker := s.smallestRequest(sw).freeWorkers.firstMatch(func(w *worker) bool { return s.mayAssignTo(w, sw) }) != nil
+	return len(s.sweepOrder) == 1 && !hasFreeWorker && s.findGPUToJoin(s.now, sw) == nil
 }
 
 // briefTrial is the longest trial for which a proposal's delay matters more than one additional result.

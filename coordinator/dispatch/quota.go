@@ -17,7 +17,7 @@ type usageLedger struct {
 	today        day
 	month        string                   // such as 2026-12
 	gpuTime      map[string]time.Duration // GPU time of the trials that ended in the month, by user
-	// chargedUntil has the running attempts that were presumed lost and charged then. It is not stored, so a restart counts that time twice.
+	// chargedUntil has the running attempts that were presumed lost and charged then, or for which a neighbor has paid. It is not stored, so a restart counts that time twice.
 	chargedUntil map[sweeps.TrialKey]time.Time
 }
 
@@ -74,10 +74,31 @@ func (l *usageLedger) unchargedSince(t *sweeps.Trial) time.Time {
 	return maxTime(t.Started, l.chargedUntil[t.TrialKey])
 }
 
-// recordUsage records what an attempt that has ended used, on each day that it ran.
-func (s *State) recordUsage(now time.Time, sw *sweep, t *sweeps.Trial, slots int, gpus float64) {
-	l := &s.ledger
+// unchargedSinceOn is unchargedSince for a trial on a worker. The trials on a shared GPU owe its time together.
+func (l *usageLedger) unchargedSinceOn(w *worker, t *sweeps.Trial) time.Time {
 	since := l.unchargedSince(t)
+	for _, other := range w.sharedGPUOf(t).neighborsOf(t) {
+		if from := l.unchargedSince(other); !other.Started.IsZero() && from.Before(since) {
+			since = from
+		}
+	}
+	return since
+}
+
+// beginCharging returns the time from which an attempt is charged up to its end. Its neighbors on a shared GPU then owe only the time after that.
+func (l *usageLedger) beginCharging(w *worker, t *sweeps.Trial, ended time.Time) time.Time {
+	since := l.unchargedSinceOn(w, t)
+	for _, other := range w.sharedGPUOf(t).neighborsOf(t) {
+		if !t.Started.IsZero() {
+			l.chargedUntil[other.TrialKey] = maxTime(l.chargedUntil[other.TrialKey], ended)
+		}
+	}
+	return since
+}
+
+// recordUsage records what an attempt that has ended used from a time on, on each day that it ran.
+func (s *State) recordUsage(now, since time.Time, sw *sweep, t *sweeps.Trial, slots int, gpus float64) {
+	l := &s.ledger
 	delete(l.chargedUntil, t.TrialKey)
 	if t.Started.IsZero() {
 		return
@@ -145,13 +166,14 @@ func (s *State) CurrentUsage(now, since time.Time) map[string]*sweeps.UserUsage 
 		}
 		u := using[sw.By]
 		for _, t := range sw.running {
-			if s.workers[t.Worker].isQueued(t) {
+			w := s.workers[t.Worker]
+			if g := w.sharedGPUOf(t); w.isQueued(t) || (g != nil && g.trials[0] != t) {
 				continue
 			}
 			gpus, slots := s.countGPUsOf(t), slotCost(sw.requestOf(t).needs)
 			u.SlotsNow += slots
 			u.GPUsNow += gpus
-			if ran := now.Sub(maxTime(s.ledger.unchargedSince(t), since)); !t.Started.IsZero() && ran > 0 {
+			if ran := now.Sub(maxTime(s.ledger.unchargedSinceOn(w, t), since)); !t.Started.IsZero() && ran > 0 {
 				u.Slots += ran * time.Duration(slots)
 				u.GPUs += scaleDuration(ran, gpus)
 			}
@@ -216,13 +238,25 @@ func (s *State) quotaViolation(sw *sweep) (why string, isTemporary bool) {
 	if u := s.gpuUsage[sw.By]; u != nil {
 		has = *u
 	}
-	if used := (has.GPUs + s.ledger.gpuTime[sw.By]).Hours(); quota.GPUHours > 0 && used >= quota.GPUHours {
-		return fmt.Sprintf("%s has used %.1f GPU hours this month, and the quota is %.6g", who, used, quota.GPUHours), false
+	if why := s.gpuHoursViolation(sw); why != "" {
+		return why, false
 	}
 	if quota.GPUs > 0 && has.GPUsNow+wants > quota.GPUs+gpuShareTolerance {
 		return fmt.Sprintf("%s has %.3g GPUs, a trial of the sweep needs %.3g, and the quota is %.3g", who, has.GPUsNow, wants, quota.GPUs), wants <= quota.GPUs+gpuShareTolerance
 	}
 	return "", false
+}
+
+// gpuHoursViolation says that the sweep's user has no GPU hours left; empty otherwise.
+func (s *State) gpuHoursViolation(sw *sweep) string {
+	used, quota := s.ledger.gpuTime[sw.By], s.cfg.QuotaOf(sw.By).GPUHours
+	if u := s.gpuUsage[sw.By]; u != nil {
+		used += u.GPUs
+	}
+	if quota == 0 || used.Hours() < quota {
+		return ""
+	}
+	return fmt.Sprintf("%s has used %.1f GPU hours this month, and the quota is %.6g", userDisplayName(sw.By), used.Hours(), quota)
 }
 
 // gpuShareTolerance is the tolerance for sums of GPU shares.
@@ -238,7 +272,7 @@ func (s *State) exceedsQuota(sw *sweep, needs sweeps.Resources) bool {
 
 // gpusPerTrial is how many GPUs a trial of the sweep gets. If the file only names GPU memory, a whole one is assumed.
 func (sw *sweep) gpusPerTrial(needs sweeps.Resources) float64 {
-	if !needs.WantsGPU() && (len(sw.request.suitableWorkers.list) == 0 || !sw.request.suitableWorkers.list[0].w.impliesGPU(needs)) {
+	if !needs.WantsGPU() && (len(sw.request.suitableWorkers.list) == 0 || !sw.request.suitableWorkers.list[0].w.ImpliesGPU(needs)) {
 		return 0
 	}
 	if needs.GPUs == 0 {

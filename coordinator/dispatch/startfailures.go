@@ -135,7 +135,7 @@ func (sw *sweep) describeStartFailure(w *worker) string {
 }
 
 func (s *State) mayStillStartTrials(sw *sweep, w *worker) bool {
-	return !sw.hasRepeatedStartFailure(w) && (!s.avoidsWorker(sw, w) || w.holdsGPUWhilePreparing(sw, nil))
+	return !sw.hasRepeatedStartFailure(w) && (!s.isUnfit(sw, w) || w.holdsGPUWhilePreparing(sw, nil))
 }
 
 // deservesAnotherWorker reports whether a trial that w could not start must not fail yet, because another worker holds or has finished

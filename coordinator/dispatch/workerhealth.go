@@ -90,7 +90,7 @@ func (sw *sweep) isSuspended(w *worker) bool { return sw.probations[w.ID].isSusp
 
 // hasOtherWorker reports whether a worker other than w may run the sweep's trials, now or after others have ended.
 func (s *State) hasOtherWorker(sw *sweep, w *worker) bool {
-	return sw.request.suitableWorkers.firstMatch(func(other *worker) bool { return other != w && !s.avoidsWorker(sw, other) }) != nil
+	return sw.request.suitableWorkers.firstMatch(func(other *worker) bool { return other != w && !s.isUnfit(sw, other) }) != nil
 }
 
 func (sw *sweep) describeSuspension(w *worker) string {

@@ -20,9 +20,37 @@ func gpuFromProto(g *pb.Gpu) sweeps.GPU {
 }
 
 func shareToProto(s sweeps.GPUShare) *pb.GpuShare {
-	return &pb.GpuShare{Gpu: s.GPU, Part: int32(s.Part), Memory: s.Memory}
+	return &pb.GpuShare{Gpu: s.GPU, Part: int32(s.Part), Memory: s.Memory, SharedBy: string(s.SharedBy)}
 }
 
 func shareFromProto(s *pb.GpuShare) sweeps.GPUShare {
-	return sweeps.GPUShare{GPU: s.GetGpu(), Part: int(s.GetPart()), Memory: s.GetMemory()}
+	return sweeps.GPUShare{GPU: s.GetGpu(), Part: int(s.GetPart()), Memory: s.GetMemory(), SharedBy: sweeps.SweepID(s.GetSharedBy())}
+}
+
+func footprintToProto(f *sweeps.Footprint) *pb.Footprint {
+	if f == nil {
+		return nil
+	}
+	return &pb.Footprint{GpuMemory: f.GPUMemory, Memory: f.Memory, Cores: f.Cores, Utilization: f.Utilization, ReadBack: ConvertAll(f.ReadBack, validText)}
+}
+
+func footprintFromProto(p *pb.Footprint) *sweeps.Footprint {
+	if p == nil {
+		return nil
+	}
+	return &sweeps.Footprint{GPUMemory: p.GpuMemory, Memory: p.Memory, Cores: p.Cores, Utilization: p.Utilization, ReadBack: p.ReadBack}
+}
+
+func interferenceToProto(x *sweeps.Interference) *pb.Interference {
+	if x == nil {
+		return nil
+	}
+	return &pb.Interference{HadNeighbor: x.HadNeighbor, BindErrors: x.BindErrors, MemoryErrors: x.MemoryErrors, ChosenGpus: x.ChosenGPUs}
+}
+
+func interferenceFromProto(p *pb.Interference) *sweeps.Interference {
+	if p == nil {
+		return nil
+	}
+	return &sweeps.Interference{HadNeighbor: p.HadNeighbor, BindErrors: p.BindErrors, MemoryErrors: p.MemoryErrors, ChosenGPUs: p.ChosenGpus}
 }

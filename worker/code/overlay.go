@@ -62,12 +62,13 @@ func (o Overlay) Create(files []OverlaidFile, roots []string) (variable string, 
 // Operation is what Python has done with a file.
 type Operation string
 
-// The operations. The last two have no file.
+// The operations. The last three have no file.
 const (
 	OpRead  Operation = "read"
 	OpWrite Operation = "write"
 	OpCopy  Operation = "copy"  // or adding it to an archive, which is no use of the content
 	OpNamed Operation = "named" // by a Python function, whose native code may have read it
+	OpGPUs  Operation = "gpus"  // an interpreter has ended, and Copy is its CUDA_VISIBLE_DEVICES
 	OpStart Operation = "start" // an interpreter has installed the hooks
 	OpGap   Operation = "gap"   // even modules and models may be missing
 )

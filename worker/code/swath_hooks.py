@@ -6,6 +6,7 @@ It wraps functions, because an audit hook would slow down unrelated code, such a
 
 from __future__ import annotations
 
+import atexit
 import builtins
 import io
 import os
@@ -233,6 +234,14 @@ class MainScript:
         return SourceFileLoader("__main__", self.path)
 
 
+def record_gpus() -> None:
+    """Record which GPUs the script has left visible, which may not be those that it was given."""
+    try:
+        append_entry("gpus", "", os.environ.get("CUDA_VISIBLE_DEVICES", ""))
+    except Exception:  # no error of these hooks may fail a trial
+        pass
+
+
 def install() -> None:
     """Install the hooks."""
     builtins.open = io.open = Open(original_open, "io")  # type: ignore[assignment]
@@ -242,6 +251,8 @@ def install() -> None:
     SourceFileLoader.path_stats = path_stats  # type: ignore[assignment, method-assign]
     if COPIES:
         SourceFileLoader.get_code = get_code  # type: ignore[assignment, method-assign]
+    if os.environ.get("CUDA_VISIBLE_DEVICES"):
+        atexit.register(record_gpus)
     script = sys.argv[0] if sys.argv else ""
     copy = observe("read", script)
     if copy and (not os.path.exists(script) or read_bytes(script) != read_bytes(copy)):

@@ -1,6 +1,10 @@
 package gpu
 
-import "swath/sweeps"
+import (
+	"slices"
+
+	"swath/sweeps"
+)
 
 // Usage is what the devices of a trial did at the time of a reading. A field is nil if it is not known.
 type Usage struct {
@@ -47,7 +51,7 @@ func (m *Meter) Observe(r Reading, t Trial, trials []Trial) (u Usage) {
 			u.Size = &size
 		}
 		memory := own[d.ID]
-		if !m.IsListed && t.hasWholeDevice(d.ID) {
+		if !m.IsListed && t.hasWholeDevice(d.ID) && !t.hasNeighborOn(d.ID, trials) {
 			memory = d.Used - m.Baseline[d.ID]
 		}
 		if memory < 0 { // another program has freed memory
@@ -73,6 +77,10 @@ func (t Trial) hasWholeDevice(id string) bool {
 		}
 	}
 	return false
+}
+
+func (t Trial) hasNeighborOn(id string, trials []Trial) bool {
+	return slices.ContainsFunc(trials, func(other Trial) bool { return other.Report != t.Report && other.hasDevice(id) })
 }
 
 func sum(list []float64) (total float64) {

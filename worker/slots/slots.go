@@ -28,7 +28,7 @@ type Pool struct {
 	runningCount  int              // the number of running requests
 	slotsTaken    int              // the number of running requests that occupy a slot
 	usedResources sweeps.Resources // by the running requests
-	gpus          map[string]int   // how much of each GPU the running requests use, by its ID; see sweeps.GPUShare.Part
+	withGPUs      []*Request       // the running requests that have any
 	batchDone     chan struct{}    // closed when the attempts that wait in Vacate may return; nil if none waits
 	batchTimer    *time.Timer      // closes batchDone; nil if none waits
 }
@@ -66,7 +66,7 @@ func NewRequest(needs sweeps.Resources, gpus []sweeps.GPUShare, priority int) *R
 // NewPool returns a pool of total slots that share the offered resources. The first ahead waiting attempts are told to prepare.
 // If ownGPU is set, an attempt that has GPUs does not occupy a slot.
 func NewPool(total, ahead int, offered sweeps.Resources, ownGPU bool) *Pool {
-	return &Pool{total: total, prepareAhead: ahead, capacity: offered, ownGPU: ownGPU, gpus: map[string]int{}}
+	return &Pool{total: total, prepareAhead: ahead, capacity: offered, ownGPU: ownGPU}
 }
 
 // PrepareSignal is closed when the request is near the front of the queue, so the attempt should prepare.
@@ -221,7 +221,7 @@ func (p *Pool) releaseLocked(r *Request) {
 			p.slotsTaken--
 		}
 		p.usedResources = p.usedResources.Sub(r.needs)
-		p.adjustGPUUsage(r, -1)
+		p.withGPUs = slices.DeleteFunc(p.withGPUs, func(other *Request) bool { return other == r })
 	}
 	r.state = stateReleased
 	p.assignSlots()
@@ -253,7 +253,7 @@ func (p *Pool) Close() {
 func (p *Pool) UsesGPUs() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return len(p.gpus) > 0
+	return len(p.withGPUs) > 0
 }
 
 // assignSlots gives slots to waiting requests, in order. If the first request does not fit, the others wait behind it. If nothing is
@@ -306,7 +306,7 @@ func (r *Request) signalPrepare() {
 // by the exiting process of an attempt that has moved to another worker. The caller holds mu.
 func (p *Pool) fits(r *Request) bool {
 	for _, g := range r.gpus {
-		if p.gpus[g.GPU]+g.Part > sweeps.WholeGPU {
+		if p.usedShare(g.GPU).Plus(g).Part > sweeps.WholeGPU {
 			return false
 		}
 	}
@@ -322,15 +322,19 @@ func (p *Pool) occupySlot(r *Request) {
 		p.slotsTaken++
 	}
 	p.usedResources = p.usedResources.Add(r.needs)
-	p.adjustGPUUsage(r, 1)
+	if len(r.gpus) > 0 {
+		p.withGPUs = append(p.withGPUs, r)
+	}
 }
 
-// adjustGPUUsage adds the request's GPU shares to the usage (sign 1) or subtracts them (sign -1). The caller holds mu.
-func (p *Pool) adjustGPUUsage(r *Request, sign int) {
-	for _, g := range r.gpus {
-		p.gpus[g.GPU] += sign * g.Part
-		if p.gpus[g.GPU] <= 0 {
-			delete(p.gpus, g.GPU)
+// usedShare returns what the running requests have of a GPU. The caller holds mu.
+func (p *Pool) usedShare(id string) (used sweeps.GPUShare) {
+	for _, r := range p.withGPUs {
+		for _, g := range r.gpus {
+			if g.GPU == id {
+				used = used.Plus(g)
+			}
 		}
 	}
+	return used
 }

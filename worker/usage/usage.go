@@ -146,6 +146,12 @@ func PeakMemoryOfTree(leader int) float64 {
 	return float64(bytes) / sweeps.GiB
 }
 
+// CPUTimeOfTree returns how long a process and its descendants have computed; 0 if that is not known.
+func CPUTimeOfTree(leader int) time.Duration {
+	pidsByLeader, _ := exec.ProcessTrees([]int{leader})
+	return readCounters(pidsByLeader[leader]).cpu
+}
+
 func (tu *trialUsage) add(name string, x, weight float64) {
 	v := tu.values[name]
 	if v == nil {

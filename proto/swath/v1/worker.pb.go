@@ -508,12 +508,13 @@ type Hello struct {
 	OwnGpu  bool   `protobuf:"varint,16,opt,name=own_gpu,json=ownGpu,proto3" json:"own_gpu,omitempty"`
 	Address string `protobuf:"bytes,18,opt,name=address,proto3" json:"address,omitempty"` // the host name or IP address by which other machines reach the worker's trials
 	// term and coordinator are those of the Welcome with the highest term that the worker got from the coordinator of this home.
-	Term          int64  `protobuf:"varint,20,opt,name=term,proto3" json:"term,omitempty"`
-	Coordinator   string `protobuf:"bytes,21,opt,name=coordinator,proto3" json:"coordinator,omitempty"`
-	GpusUnknown   bool   `protobuf:"varint,22,opt,name=gpus_unknown,json=gpusUnknown,proto3" json:"gpus_unknown,omitempty"` // the driver does not answer, so gpus may lack devices of the machine
-	Protocol      int32  `protobuf:"varint,25,opt,name=protocol,proto3" json:"protocol,omitempty"`                          // the coordinator refuses a worker whose number differs from its own by more than one
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Term            int64  `protobuf:"varint,20,opt,name=term,proto3" json:"term,omitempty"`
+	Coordinator     string `protobuf:"bytes,21,opt,name=coordinator,proto3" json:"coordinator,omitempty"`
+	GpusUnknown     bool   `protobuf:"varint,22,opt,name=gpus_unknown,json=gpusUnknown,proto3" json:"gpus_unknown,omitempty"`               // the driver does not answer, so gpus may lack devices of the machine
+	Protocol        int32  `protobuf:"varint,25,opt,name=protocol,proto3" json:"protocol,omitempty"`                                        // the coordinator refuses a worker whose number differs from its own by more than one
+	HasDefaultSlots bool   `protobuf:"varint,26,opt,name=has_default_slots,json=hasDefaultSlots,proto3" json:"has_default_slots,omitempty"` // the user has not chosen the number of slots
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Hello) Reset() {
@@ -691,6 +692,13 @@ func (x *Hello) GetProtocol() int32 {
 		return x.Protocol
 	}
 	return 0
+}
+
+func (x *Hello) GetHasDefaultSlots() bool {
+	if x != nil {
+		return x.HasDefaultSlots
+	}
+	return false
 }
 
 // Agent is the process that runs as a worker. If a worker's home was copied, two processes have the
@@ -2998,7 +3006,7 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x15request_shared_report\x18\n" +
 	" \x01(\v2\x1d.swath.v1.RequestSharedReportH\x00R\x13requestSharedReport\x12=\n" +
 	"\rrequest_chunk\x18\v \x01(\v2\x16.swath.v1.RequestChunkH\x00R\frequestChunkB\t\n" +
-	"\amessage\"\xfe\x05\n" +
+	"\amessage\"\xaa\x06\n" +
 	"\x05Hello\x12\x1b\n" +
 	"\tworker_id\x18\x01 \x01(\tR\bworkerId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -3021,7 +3029,8 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x04term\x18\x14 \x01(\x03R\x04term\x12 \n" +
 	"\vcoordinator\x18\x15 \x01(\tR\vcoordinator\x12!\n" +
 	"\fgpus_unknown\x18\x16 \x01(\bR\vgpusUnknown\x12\x1a\n" +
-	"\bprotocol\x18\x19 \x01(\x05R\bprotocol\x1a9\n" +
+	"\bprotocol\x18\x19 \x01(\x05R\bprotocol\x12*\n" +
+	"\x11has_default_slots\x18\x1a \x01(\bR\x0fhasDefaultSlots\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01J\x04\b\x18\x10\x19J\x04\b\x11\x10\x12J\x04\b\x13\x10\x14J\x04\b\x17\x10\x18R\bfeaturesR\x05tasksR\x04dataR\rdefine_by_run\"W\n" +

@@ -1,0 +1,42 @@
+package coordinator
+
+import (
+	"swath/coordinator/dispatch"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// RecordAdvance tells the dispatcher of new values of the objective, by which it measures the rate of trials that may share a GPU.
+func (s *Session) RecordAdvance(ref sweeps.AttemptRef, points []sweeps.Point) {
+	file, _ := s.c.currentSpec(ref.Sweep) // without it, no trial starts
+	if file == nil || !file.Resources.AutoGPU {
+		return
+	}
+	advance, objective := dispatch.AttemptAdvanced{Ref: ref}, file.WorkerObjective()
+	for _, p := range points {
+		if p.Metric == objective && !p.Partial {
+			advance.Values++
+		}
+	}
+	if advance.Values > 0 {
+		s.c.enqueueEvent(advance)
+	}
+}
+
+// gpuNotes says how many trials of a sweep share a GPU, or how they could use their GPUs better.
+func (c *Coordinator) gpuNotes(sw *sweeps.Sweep, file *spec.Spec) []string {
+	notes := []string{sw.Interference.DescribeFixedChoice()}
+	if !file.Resources.AutoGPU {
+		return append(notes, c.checks.GPUAdvice(sw, file.MayUseAutoGPUs())...)
+	}
+	if obstacle := file.SharingObstacle(); obstacle != "" {
+		return append(notes, "GPU sharing: each trial has its own GPU, because "+obstacle)
+	}
+	if sw.GPUSharing == nil && sw.Counts.Running > 0 {
+		return append(notes, sweeps.GPUSharing{Kind: "GPU"}.Describe(sweeps.GPURoom{}))
+	}
+	for _, sharing := range sw.GPUSharing {
+		notes = append(notes, sharing.Summary)
+	}
+	return notes
+}
