@@ -10,10 +10,11 @@ step_pylint() {
 	"$bin" -m ruff format --check "${linted[@]}"
 	"$bin" -m mypy python/swath python/build_swath.py worker/code/snapshot.py worker/code/sitecustomize.py test/macos
 	"$bin" -m mypy --ignore-missing-imports bench/search bench/checkpoints.py
-	"$bin" -m mypy bench/gpu
+	"$bin" -m mypy bench/gpu/*.py
 	# PyTorch is too large to install for this step, so its classes are unknown.
 	"$bin" -m mypy --ignore-missing-imports --allow-subclassing-any "${pytorch_sources[@]}"
 	"$bin" -m mypy --ignore-missing-imports --follow-imports=skip "${pytorch_benchmarks[@]}"
+	"$bin" -m mypy --ignore-missing-imports --allow-subclassing-any bench/gpu/project
 	mkdir "$scratch/examples"
 	awk -v dir="$scratch/examples" '/^```/ { n++; copy = $0 == "```python"; next } copy { print >(dir "/example" n ".py") }' \
 		README.md docs/guides/{python,migrate-from-optuna}.md

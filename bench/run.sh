@@ -26,6 +26,16 @@
 #   LOGS           a directory that keeps the output of every program and trial
 #   SMALL          if set, models and epochs are tiny, to test the section itself; TORCH_DEVICE=cpu tests PyTorch's side without a GPU
 #
+# The section sharing also needs an NVIDIA GPU and a Python with torch, and installs nothing. For ordinary PyTorch scripts, it prints
+# the trials per hour by default, with `gpus: auto`, with the best fixed fraction, and with Ray Tune if that Python has it.
+#
+#   MODELS        some of: mlp resnet18 vit resnet50 (default all)
+#   TIME_LIMIT    seconds for all models together (default 460 for each); with less, sweeps have fewer and shorter trials
+#   WARM          if set, swath's sweeps preload their imports, which saves a part of what Ray Tune saves by reusing its actors
+#   LOGS          a directory that keeps the output of every sweep
+#   SMALL         if set, trials are tiny and run on the CPU, to test the section itself
+#   TRAIN_SCRIPT  a replacement for bench/gpu/project/train.py, with the same options and output
+#
 # Relative paths start at the project's root.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -86,6 +96,10 @@ section_trainers() {
 
 section_gpu() {
 	"${PYTHON:-python3}" bench/gpu/measure.py
+}
+
+section_sharing() {
+	"${PYTHON:-python3}" bench/gpu/sharing.py
 }
 
 # The limits are a run without syncing to disk, and for trials that start processes, the bare loops that dispatch runs itself.
@@ -215,11 +229,11 @@ main() {
 	local name
 	if (($# == 0)); then
 		set -- "${portable[@]}"
-		if nvidia-smi -L >/dev/null 2>&1; then set -- "$@" gpu; fi
+		if nvidia-smi -L >/dev/null 2>&1; then set -- "$@" gpu sharing; fi
 	fi
 	for name in "$@"; do
 		if ! declare -F "section_$name" >/dev/null; then
-			echo "error: there is no section $name; the sections are: ${portable[*]} gpu" >&2
+			echo "error: there is no section $name; the sections are: ${portable[*]} gpu sharing" >&2
 			exit 2
 		fi
 	done

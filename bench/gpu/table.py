@@ -9,7 +9,9 @@ from processes import Failure, say
 
 SWATH, TF32, BF16, BASELINE = "swath", "swath tf32", "swath bf16", "baseline"
 TORCH, TORCH_BEST, TORCH_BF16 = "PyTorch", "PyTorch best", "PyTorch best bf16"
-COLUMNS = (SWATH, TF32, BF16, BASELINE, TORCH, TORCH_BEST, TORCH_BF16)
+DEFAULT, AUTO, FIXED, RAY = "default", "auto", "best fixed fraction", "Ray Tune"
+WINNER, CHOICE = "same winner", "choice of auto"
+COLUMNS = (SWATH, TF32, BF16, BASELINE, TORCH, TORCH_BEST, TORCH_BF16, DEFAULT, AUTO, FIXED, RAY, WINNER, CHOICE)
 
 
 class Table:
