@@ -21,6 +21,7 @@
 //   - An attempt ends with its leader. Processes that are left in the group are ended
 //     before the attempt counts as done. After a stop they have the rest of the grace: a
 //     shell dies at once, but the trainer in it may still be writing its checkpoint.
+//     For processes that left the group, see stray_linux.go.
 //   - How an attempt ended is decided in one pure function; see classify.go. A failed W&B run
 //     may turn a success into a failure afterwards; see failedrun.go.
 //   - An attempt is prepared and started in two steps, so that another process can start
