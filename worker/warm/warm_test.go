@@ -291,6 +291,54 @@ except ImportError:
 	}
 }
 
+// PyTorch draws its seed on import, outside Python. The stand-in does the same, so that the test also runs without PyTorch.
+func TestPyTorchSeed(t *testing.T) {
+	testutil.E2E(t)
+	const standIn = `
+== site-packages/torch/__init__.py
+from torch._C import default_generator
+import torch.random
+initial_seed, manual_seed = default_generator.initial_seed, default_generator.manual_seed
+== site-packages/torch/random.py
+
+== site-packages/torch/_C.py
+import os
+class Generator:
+    def manual_seed(self, value): self.value = value
+    def initial_seed(self): return self.value
+    def seed(self): self.value = int.from_bytes(os.urandom(8), "big")
+default_generator = Generator()
+default_generator.seed()
+`
+	for _, c := range []struct {
+		name, onImport string
+		results        int
+	}{
+		{"unseeded", "", 3},
+		{"seeded by an import", "torch.manual_seed(2**63 + 5)", 1},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			text := "import m, torch\nprint(torch.initial_seed())\n== site-packages/m.py\nimport torch\n" + c.onImport
+			if exec.Command(python(t), "-c", "import torch").Run() != nil {
+				text += standIn
+			}
+			p, start := program(t, text).installed(), warm()
+			plain, _ := p.run(t, plainly)
+			seeds := map[string]bool{plain.Stdout: true}
+			for range 2 {
+				got, how := p.run(t, start)
+				if !strings.HasPrefix(how, "forked") || got.Stderr != "" {
+					t.Fatalf("%s: %s", how, got.Stderr)
+				}
+				seeds[got.Stdout] = true
+			}
+			if len(seeds) != c.results {
+				t.Errorf("a plain run and two forks have the seeds %v, want %d different ones", seeds, c.results)
+			}
+		})
+	}
+}
+
 // templates returns the templates that this process has started.
 func templates(t *testing.T) (pids []int) {
 	t.Helper()
