@@ -25,6 +25,7 @@ type Trial struct {
 	Task          *sweeps.Task
 	Index         int64
 	Params        sweeps.Params
+	GPUCount      int // how many GPUs the trial was given
 	Outcome       sweeps.Outcome
 	ReadPosition  exec.Position
 	LoggerWarning string // why metrics of loggers are not recorded; mostly empty
@@ -50,7 +51,7 @@ func Hints(t Trial) []sweeps.Hint {
 	case t.Task.Objective != "" && t.Outcome.Class == sweeps.ClassExit && t.ReadPosition.IsFailureUnexplained(t.Task.Objective, t.Outcome.Message):
 		return []sweeps.Hint{sweeps.Hintf(sweeps.WarnRemark, "the script printed a value of %s and no error message; hint: if this exit code does not mean failure, wrap the command in sh -c 'PROGRAM; true'", t.Task.Objective)}
 	}
-	return []sweeps.Hint{sweeps.RemarkHint(cmp.Or(t.missingConfigSiblingHint(), t.linkedDirectoryHint(), t.unsentModuleHint(), t.invocationErrorHint(), t.dataFileHint()))}
+	return []sweeps.Hint{sweeps.RemarkHint(cmp.Or(t.gpuNumberHint(), t.missingConfigSiblingHint(), t.linkedDirectoryHint(), t.unsentModuleHint(), t.invocationErrorHint(), t.dataFileHint()))}
 }
 
 // missingMetricHint returns advice about a sweep that names no metric, and so has no results, though its program prints one.
