@@ -25,7 +25,7 @@ func (s *Session) RecordAdvance(ref sweeps.AttemptRef, points []sweeps.Point) {
 
 // gpuNotes says how many trials of a sweep share a GPU, or how they could use their GPUs better.
 func (c *Coordinator) gpuNotes(sw *sweeps.Sweep, file *spec.Spec) []string {
-	notes := []string{sw.Interference.DescribeFixedChoice()}
+	notes := []string{sw.Interference.Choice.Describe()}
 	if !file.Resources.AutoGPU {
 		return append(notes, c.checks.GPUAdvice(sw, file.MayUseAutoGPUs())...)
 	}

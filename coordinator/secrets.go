@@ -153,11 +153,24 @@ func (c *Coordinator) ColumnsWithout(sw *sweeps.Sweep, secrets command.Secrets) 
 
 // hideSecretsInError keeps secrets out of an attempt's stored error, which pauses, exclusions and the coordinator's log quote in part.
 func (c *Coordinator) hideSecretsInError(sweep sweeps.SweepID, out *sweeps.Outcome) {
-	if out.Message == "" || out.Class == sweeps.ClassStopped {
+	hasError := out.Message != "" && out.Class != sweeps.ClassStopped
+	if !hasError && out.Interference == nil {
 		return
 	}
-	if sw, err := c.store.Sweep(string(sweep)); err == nil { // otherwise, the outcome is dropped
-		out.Message = c.SecretsOf(sw).WithDoubtful().Hide(out.Message)
+	sw, err := c.store.Sweep(string(sweep))
+	if err != nil { // the outcome is dropped
+		return
+	}
+	secrets := c.SecretsOf(sw).WithDoubtful()
+	if hasError {
+		out.Message = secrets.Hide(out.Message)
+	}
+	if seen := out.Interference; seen != nil {
+		for _, lines := range [][]string{seen.BindErrors, seen.MemoryErrors} {
+			for i := range lines {
+				lines[i] = secrets.Hide(lines[i])
+			}
+		}
 	}
 }
 

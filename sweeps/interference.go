@@ -11,39 +11,46 @@ type Interference struct {
 	// BindErrors and MemoryErrors are a few lines of its log, about a port in use and a GPU without memory.
 	BindErrors   []string `json:"bind_errors,omitempty"`
 	MemoryErrors []string `json:"memory_errors,omitempty"`
-	// ChosenGPUs is the value by which its script has replaced the assigned GPUs; empty if it has not.
+	// ChosenGPUs is the numbers to which its script has set CUDA_VISIBLE_DEVICES; empty for none.
 	ChosenGPUs string `json:"chosen_gpus,omitempty"`
 }
 
 // InterferenceRecord is what a sweep has learned from such reports. Its slices are immutable.
 type InterferenceRecord struct {
 	// HarmlessErrors are the kinds of the lines that have recurred in a trial alone.
-	HarmlessErrors []string `json:"harmless_errors,omitempty"`
-	// ChosenGPUs is the first choice of a script. IsChoiceFixed says that another attempt has repeated it, and ChoiceVaries that one has not.
-	ChosenGPUs    string `json:"chosen_gpus,omitempty"`
-	IsChoiceFixed bool   `json:"choice_fixed,omitempty"`
-	ChoiceVaries  bool   `json:"choice_varies,omitempty"`
+	HarmlessErrors []string  `json:"harmless_errors,omitempty"`
+	Choice         GPUChoice `json:"choice,omitzero"`
 }
 
-// RecordChoice records the GPUs that a script has chosen, or that it has chosen none, and reports whether that is news.
-func (r *InterferenceRecord) RecordChoice(gpus string) (changed bool) {
-	switch {
-	case r.ChosenGPUs == "":
-		r.ChosenGPUs = gpus
-		return gpus != ""
-	case r.ChoiceVaries, r.IsChoiceFixed && gpus == r.ChosenGPUs:
-		return false
+// GPUChoice is what the attempts of a sweep have set CUDA_VISIBLE_DEVICES to.
+type GPUChoice struct {
+	GPUs string `json:"gpus,omitempty"` // in the first one that has set it
+	// These say that a later attempt has set the same, that one has not, and that it was not the assignment of some attempt.
+	IsRepeated bool `json:"repeated,omitempty"`
+	Varies     bool `json:"varies,omitempty"`
+	Overrides  bool `json:"overrides,omitempty"`
+}
+
+// With returns the record after another attempt, whose choice is empty if it has made none.
+func (c GPUChoice) With(chosen, assigned string) GPUChoice {
+	if c.GPUs == "" {
+		c.GPUs = chosen
+	} else {
+		c.IsRepeated, c.Varies = c.IsRepeated || chosen == c.GPUs, c.Varies || chosen != c.GPUs
 	}
-	r.IsChoiceFixed, r.ChoiceVaries = gpus == r.ChosenGPUs, gpus != r.ChosenGPUs
-	return true
+	c.Overrides = c.Overrides || (chosen != "" && chosen != assigned)
+	return c
 }
 
-// DescribeFixedChoice says what follows from IsChoiceFixed; empty if that is false.
-func (r *InterferenceRecord) DescribeFixedChoice() string {
-	if !r.IsChoiceFixed {
+// IsFixed reports whether all trials take the same GPUs, whichever they are given.
+func (c GPUChoice) IsFixed() bool { return c.IsRepeated && c.Overrides && !c.Varies }
+
+// Describe says what follows from a fixed choice; empty for any other.
+func (c GPUChoice) Describe() string {
+	if !c.IsFixed() {
 		return ""
 	}
-	return "the script always selects GPU " + r.ChosenGPUs + ", so each machine runs one trial at a time; hint: do not set CUDA_VISIBLE_DEVICES in the script"
+	return "the script always selects GPU " + c.GPUs + ", so each machine runs one trial at a time; hint: do not set CUDA_VISIBLE_DEVICES in the script"
 }
 
 // FirstSuspect returns the first of some lines that is not known to be harmless; empty for none.

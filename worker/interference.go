@@ -1,12 +1,11 @@
 package worker
 
 import (
-	"slices"
+	"strings"
 
 	"swath/internal/lazyregexp"
 	"swath/sweeps"
 	"swath/sweeps/command"
-	"swath/worker/code"
 	"swath/worker/exec"
 	"swath/worker/gpu"
 )
@@ -28,30 +27,26 @@ func (at *attempt) interference() *sweeps.Interference {
 	return &seen
 }
 
-// gpuNumbers matches a choice by number. A script that picks one of the assigned devices has its ID.
-var gpuNumbers = lazyregexp.New(`^\d+(?:, ?\d+)*$`)
+// gpuNumbers matches a choice by number, and no ID of an assigned device.
+var gpuNumbers = lazyregexp.New(`^\d+(?:,\d+)*$`)
 
-// chosenGPUs returns the value by which the script has replaced its assigned GPUs. Without Python's record, only a number in the source counts,
-// because an assignment from an option may never run.
-func (at *attempt) chosenGPUs() string {
+// chosenGPUs returns the numbers to which the script has set CUDA_VISIBLE_DEVICES. Where Python's record cannot show that, only a number in the
+// source counts, because an assignment from an option may never run.
+func (at *attempt) chosenGPUs() (value string) {
 	isConfined := at.agent.gpus.set.Vendor == gpu.AMD // by ROCR_VISIBLE_DEVICES, so its numbers count only its own devices
-	if len(at.start.GPUs) == 0 || at.task.Trainer != "" || isConfined {
+	run := at.currentProvenance()
+	if len(at.start.GPUs) == 0 || at.task.Trainer != "" || isConfined || run == nil {
 		return ""
 	}
-	var values []string
-	for _, f := range at.readOpens() {
-		if f.Operation == code.OpGPUs {
-			values = append(values, f.Copy)
+	isRecorded := at.readOpens().IsComplete()
+	if isRecorded {
+		value = at.opens.gpus // the record has ended
+	}
+	if value == "" {
+		found := command.FindGPUSelection(at.task.Command, at.agent.provenances.programIn(at, run.Dir).Sources())
+		if !isRecorded || !strings.Contains(found.Where, ".py:") {
+			value = found.Value
 		}
 	}
-	if run := at.currentProvenance(); values == nil && run != nil {
-		values = []string{command.FindGPUSelection(at.task.Command, at.agent.provenances.programIn(at, run.Dir).Sources()).Value}
-	}
-	assigned := at.agent.gpus.set.Env(at.start.GPUs)
-	for _, value := range values {
-		if gpuNumbers().MatchString(value) && !slices.Contains(assigned, "CUDA_VISIBLE_DEVICES="+value) {
-			return value
-		}
-	}
-	return ""
+	return gpuNumbers().FindString(strings.ReplaceAll(value, " ", ""))
 }

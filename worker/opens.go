@@ -29,6 +29,7 @@ type openLog struct {
 	mu     sync.Mutex
 	opens  code.Opens
 	offset int
+	gpus   string // the last value that the script has given CUDA_VISIBLE_DEVICES
 	poll   *time.Timer
 }
 
@@ -171,11 +172,15 @@ func (at *attempt) addOpens(added code.Opens) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	for _, f := range added {
+		if f.Operation == code.OpGPUs {
+			at.opens.gpus = f.Path
+			continue
+		}
+		at.opens.opens = append(at.opens.opens, f)
 		if name, isShared := at.nameOfOpened(f.Path); isShared && f.Operation == code.OpWrite && len(all.written) < maxRememberedFiles {
 			all.written[name] = true
 		}
 	}
-	at.opens.opens = append(at.opens.opens, added...)
 }
 
 // endOpens reads the rest of the record of a script that has ended. A Python function has its own kind of record.

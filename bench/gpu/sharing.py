@@ -33,6 +33,7 @@ TRIALS_PER_GPU = (2, 4, 8, 16)
 MODEL_SECONDS = 460
 FULL_SWEEP_TRIALS = 40
 QUERY_SECONDS = 10
+SHARING_NOTE = "GPU sharing: "
 # With PyTorch's start, a trial then takes at least about five seconds.
 MIN_TRAINING_SECONDS = 2.5
 # A smaller fraction is tried only if the last one ran this much faster than the one before.
@@ -86,10 +87,10 @@ class Comparison:
         with table.attempt(self.model, AUTO):
             self.put(AUTO, self.run_swath(AUTO, trials, "auto"))
             lines = self.query(AUTO, "status").splitlines()
-            choice = next((line for line in lines if line.startswith("sharing")), None)
+            choice = next((line for line in lines if SHARING_NOTE in line), None)
             if choice is None:
                 raise Failure("the status has no line on sharing")
-            table.put(self.model, CHOICE, choice.removeprefix("sharing").strip(": "))
+            table.put(self.model, CHOICE, choice.partition(SHARING_NOTE)[2])
         if self.has_ray:
             with table.attempt(self.model, RAY):
                 self.measure_ray(trials, count, trials / fixed.rate)

@@ -157,7 +157,7 @@ func (b workerBlock) describe(sw *sweep, w *worker) string {
 	case blockedByTimedTrial:
 		return fmt.Sprintf("worker %s runs one trial of this sweep at a time, because their time counts; hint: to run more, pass --slots", w.Name)
 	case blockedByChosenGPU:
-		return sw.Interference.DescribeFixedChoice()
+		return sw.Interference.Choice.Describe()
 	default:
 		return ""
 	}

@@ -3,6 +3,8 @@ package dispatch
 import (
 	"cmp"
 	"slices"
+	"strconv"
+	"strings"
 
 	"swath/sweeps"
 )
@@ -14,8 +16,8 @@ func (s *State) judgeInterference(sw *sweep, w *worker, t *sweeps.Trial, out swe
 	out.Interference = nil
 	if len(w.GPUs) < 2 { // there is nothing to choose
 		seen.ChosenGPUs = ""
-	} else if (seen.ChosenGPUs != "" || out.OK()) && record.RecordChoice(seen.ChosenGPUs) {
-		s.markDirty(sw)
+	} else if seen.ChosenGPUs != "" || out.OK() {
+		record.Choice = record.Choice.With(seen.ChosenGPUs, w.gpuNumbersOf(t))
 	}
 	isFinished := out.Class.FinishesTrial()
 	hasFailed := out.IsCrash() || out.Class == sweeps.ClassOOM
@@ -58,6 +60,15 @@ func (s *State) judgeInterference(sw *sweep, w *worker, t *sweeps.Trial, out swe
 	return out
 }
 
+// gpuNumbersOf returns a trial's GPUs as a script would select them.
+func (w *worker) gpuNumbersOf(t *sweeps.Trial) string {
+	var numbers []string
+	for _, share := range w.gpuShares[t.TrialKey] {
+		numbers = append(numbers, strconv.Itoa(w.gpuByID(share.GPU).Index))
+	}
+	return strings.Join(numbers, ",")
+}
+
 // runsTimedTrial reports whether another trial of the sweep on the worker would slow one down whose time counts.
 func (w *worker) runsTimedTrial(sw *sweep) bool {
 	return sw.policy.RanksByTime && w.RunsOneTimedTrial(sw.request.needs) && w.holdsTrialOf(sw)
@@ -65,7 +76,7 @@ func (w *worker) runsTimedTrial(sw *sweep) bool {
 
 // hostRunsTrialOnChosenGPU reports whether another trial of the sweep on the worker's machine would take the same GPU.
 func (w *worker) hostRunsTrialOnChosenGPU(sw *sweep) bool {
-	return sw.Interference.IsChoiceFixed && len(w.GPUs) > 1 && slices.ContainsFunc(w.workersOnSameHost(), func(other *worker) bool { return other.holdsTrialOf(sw) })
+	return sw.Interference.Choice.IsFixed() && len(w.GPUs) > 1 && slices.ContainsFunc(w.workersOnSameHost(), func(other *worker) bool { return other.holdsTrialOf(sw) })
 }
 
 // holdsTrialOf counts queued trials too, because the worker starts them without asking.

@@ -68,7 +68,7 @@ const (
 	OpWrite Operation = "write"
 	OpCopy  Operation = "copy"  // or adding it to an archive, which is no use of the content
 	OpNamed Operation = "named" // by a Python function, whose native code may have read it
-	OpGPUs  Operation = "gpus"  // an interpreter has ended, and Copy is its CUDA_VISIBLE_DEVICES
+	OpGPUs  Operation = "gpus"  // the script has set CUDA_VISIBLE_DEVICES to Path
 	OpStart Operation = "start" // an interpreter has installed the hooks
 	OpGap   Operation = "gap"   // even modules and models may be missing
 )

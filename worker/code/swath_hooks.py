@@ -6,7 +6,6 @@ It wraps functions, because an audit hook would slow down unrelated code, such a
 
 from __future__ import annotations
 
-import atexit
 import builtins
 import io
 import os
@@ -182,6 +181,24 @@ class Write(Builtin):
             raise
 
 
+class PutEnv(Builtin):
+    """The function os.putenv, which os.environ calls too."""
+
+    def __call__(self, *args: Any) -> object:
+        """Record which GPUs the script selects."""
+        try:
+            result = self.__wrapped__(*args)
+        except BaseException as error:
+            hide_own_frame(error)
+            raise
+        try:
+            if os.fsdecode(args[0]) == "CUDA_VISIBLE_DEVICES":
+                append_entry("gpus", os.fsdecode(args[1]))
+        except Exception:  # no error of these hooks may fail a trial
+            pass
+        return result
+
+
 class OpenCode(Builtin):
     """The function io.open_code."""
 
@@ -234,14 +251,6 @@ class MainScript:
         return SourceFileLoader("__main__", self.path)
 
 
-def record_gpus() -> None:
-    """Record which GPUs the script has left visible, which may not be those that it was given."""
-    try:
-        append_entry("gpus", "", os.environ.get("CUDA_VISIBLE_DEVICES", ""))
-    except Exception:  # no error of these hooks may fail a trial
-        pass
-
-
 def install() -> None:
     """Install the hooks."""
     builtins.open = io.open = Open(original_open, "io")  # type: ignore[assignment]
@@ -251,8 +260,7 @@ def install() -> None:
     SourceFileLoader.path_stats = path_stats  # type: ignore[assignment, method-assign]
     if COPIES:
         SourceFileLoader.get_code = get_code  # type: ignore[assignment, method-assign]
-    if os.environ.get("CUDA_VISIBLE_DEVICES"):
-        atexit.register(record_gpus)
+    os.putenv = PutEnv(os.putenv, "os")  # type: ignore[assignment]
     script = sys.argv[0] if sys.argv else ""
     copy = observe("read", script)
     if copy and (not os.path.exists(script) or read_bytes(script) != read_bytes(copy)):
