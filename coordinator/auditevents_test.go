@@ -10,7 +10,7 @@ import (
 )
 
 // eventsWithoutUser come from workers, or from the coordinator itself. Wake only follows another event.
-var eventsWithoutUser = strings.Fields(`AttemptExited AttemptHung AttemptPreparing AttemptReturned AttemptStarted CheckpointSaved EndEarly GPUOffer Halt
+var eventsWithoutUser = strings.Fields(`AttemptAdvanced AttemptExited AttemptHung AttemptPreparing AttemptReturned AttemptStarted CheckpointSaved EndEarly GPUOffer Halt
 	Heartbeat Hello LateCheckpoint LinesSeen LookupResult ModelsReviewed ObjectiveAnswer OnTarget PruningDecision Round SharedMounted TargetReached Tick TrialProposed
 	Unschedulable Wake WorkerDisconnected WorkerLeaving`)
 

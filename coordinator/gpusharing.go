@@ -23,17 +23,19 @@ func (s *Session) RecordAdvance(ref sweeps.AttemptRef, points []sweeps.Point) {
 	}
 }
 
-// gpuNotes says how many trials of a sweep share a GPU, or how they could use their GPUs better.
-func (c *Coordinator) gpuNotes(sw *sweeps.Sweep, file *spec.Spec) []string {
-	notes := []string{sw.Interference.Choice.Describe()}
+// gpuSharingNotes says how many trials of a sweep run on a GPU, unless its file decides that.
+func gpuSharingNotes(sw *sweeps.Sweep, file *spec.Spec) (notes []string) {
+	if why := sw.WhyOnePerMachine(); why != "" {
+		return []string{"each machine runs one trial at a time, because " + why}
+	}
 	if !file.Resources.AutoGPU {
-		return append(notes, c.checks.GPUAdvice(sw, file.MayUseAutoGPUs())...)
+		return nil
 	}
 	if obstacle := file.SharingObstacle(); obstacle != "" {
-		return append(notes, "GPU sharing: each trial has its own GPU, because "+obstacle)
+		return []string{"GPU sharing: each trial has its own GPU, because " + obstacle}
 	}
 	if sw.GPUSharing == nil && sw.Counts.Running > 0 {
-		return append(notes, sweeps.GPUSharing{Kind: "GPU"}.Describe(sweeps.GPURoom{}))
+		return []string{sweeps.GPUSharing{Kind: "GPU"}.Describe(sweeps.GPURoom{})}
 	}
 	for _, sharing := range sw.GPUSharing {
 		notes = append(notes, sharing.Summary)

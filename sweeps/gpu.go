@@ -145,7 +145,7 @@ func (w Worker) MissingResources(needs Resources) (asked, has string) {
 	case fit >= n:
 		return "", ""
 	case len(w.GPUs) == 0:
-		return Resources{GPUs: needs.GPUs, GPUMemory: needs.GPUMemory}.String(), "no GPU"
+		return Resources{GPUs: needs.GPUs, GPUMemory: needs.GPUMemory, AutoGPU: needs.AutoGPU}.String(), "no GPU"
 	case len(w.GPUs) < n:
 		return fmt.Sprintf("gpus %g", needs.GPUs), fmt.Sprint(len(w.GPUs))
 	case n > 1 && needs.GPUMemory == 0:

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"swath/internal/bytesize"
+	"swath/internal/plural"
 )
 
 // This file is the policy of `gpus: auto`. The first trial runs alone to its end. Each step then multiplies the trials on a GPU, as far as there is
@@ -28,8 +29,10 @@ type Footprint struct {
 	Memory      float64 `json:"memory,omitempty"`      // likewise
 	Cores       float64 `json:"cores,omitempty"`       // the mean
 	Utilization float64 `json:"utilization,omitempty"` // the mean of its GPU, in percent
-	// ReadBack has some files of the project that it wrote and then read.
-	ReadBack []string `json:"read_back,omitempty"`
+	// ReadBack has some models that it saved and then loaded, and that swath would repair a collision of. UnwatchedFile is any other file that
+	// it has used in that way.
+	ReadBack      []string `json:"read_back,omitempty"`
+	UnwatchedFile string   `json:"unwatched_file,omitempty"`
 }
 
 // GPURoom is what the trials on one GPU may take together.
@@ -42,7 +45,8 @@ type GPURoom struct {
 
 // LimitTo lowers the number of trials.
 func (r *GPURoom) LimitTo(trials int, reason string) {
-	if trials = max(trials, 1); r.Trials == 0 || trials < r.Trials {
+	trials = max(trials, 1)
+	if r.Trials == 0 || trials < r.Trials {
 		r.Trials, r.Reason = trials, reason
 	}
 }
@@ -52,7 +56,7 @@ type GPUSharing struct {
 	Kind string `json:"kind"`
 	// Largest has the maxima of all trials, the least utilization of one that ran alone, and the files of the latest.
 	Largest Footprint `json:"largest,omitzero"`
-	// SharedFile is a file that the last two of FullRuns have both read back.
+	// SharedFile is a file that the latest of FullRuns has read back, and that its neighbors might write.
 	SharedFile string `json:"shared_file,omitempty"`
 	FullRuns   int    `json:"full_runs,omitempty"`
 	// Trials is the number that is known to pay off; 0 until a trial has finished. Together, they are Gain times as fast as one.
@@ -63,6 +67,8 @@ type GPUSharing struct {
 	// Ceiling is the most trials that have not failed; 0 if none has. CeilingReason says how more have failed.
 	Ceiling       int    `json:"ceiling,omitempty"`
 	CeilingReason string `json:"ceiling_reason,omitempty"`
+	// Suspect is the number of trials of which one ran out of memory, until that one succeeds alone.
+	Suspect int `json:"suspect,omitempty"`
 	// AloneTime is the time for each value of a trial alone. StepTimes are those of the trials that ran in the present step.
 	AloneTime time.Duration   `json:"alone_time,omitempty"`
 	StepTimes []time.Duration `json:"step_times,omitempty"`
@@ -83,11 +89,11 @@ func (s GPUSharing) capacity(room GPURoom) (trials int, reason string) {
 	formatMemory := func(gibibytes float64) string { return bytesize.Format(int64(gibibytes * GiB)) }
 	switch {
 	case s.Trials == 0:
-		room.LimitTo(1, "the first trial runs alone, to show how much it needs")
+		room.LimitTo(1, "the first trial runs alone to its end, to show how much it needs")
 	case s.SharedFile != "":
-		room.LimitTo(1, fmt.Sprintf("each trial writes %s and reads it back; hint: list that file under `outputs`", s.SharedFile))
-	case s.Largest.ReadBack != nil && s.FullRuns == 1:
-		room.LimitTo(1, fmt.Sprintf("the next trial must show whether it also writes %s", s.Largest.ReadBack[0]))
+		room.LimitTo(1, fmt.Sprintf("a trial writes %s and reads it back; hint: list that file under `outputs`, or save it in `$SWATH_CHECKPOINT_DIR`", s.SharedFile))
+	case s.FullRuns == 1 && (s.Largest.ReadBack != nil || s.Largest.UnwatchedFile != ""):
+		room.LimitTo(1, "the next trial must show whether it also reads back a file of its own")
 	case s.Largest.GPUMemory == 0:
 		room.LimitTo(1, "the driver has shown none of a trial's GPU memory")
 	case s.Trials == 1 && s.Largest.Utilization > maxUtilizationToTry:
@@ -152,7 +158,7 @@ func (s GPUSharing) withVerdict(trials int, gain float64) GPUSharing {
 	if gain >= minStepGain {
 		s.Trials, s.Gain = trials, s.Gain*gain
 	} else {
-		s.Ceiling, s.CeilingReason = s.Trials, fmt.Sprintf("%d were not a fifth faster", trials)
+		s.Ceiling, s.CeilingReason = s.Trials, fmt.Sprintf("%d were less than 20%% faster", trials)
 	}
 	return s
 }
@@ -176,10 +182,13 @@ type FullRun struct {
 func (s GPUSharing) WithFullRun(room GPURoom, run FullRun) GPUSharing {
 	s.FullRuns++
 	s.SharedFile = ""
+	if s.Largest.UnwatchedFile != "" { // so it is no cache; two different names do not show that all differ
+		s.SharedFile = run.UnwatchedFile
+	}
 	if i := slices.IndexFunc(run.ReadBack, func(file string) bool { return slices.Contains(s.Largest.ReadBack, file) }); i >= 0 {
 		s.SharedFile = run.ReadBack[i]
 	}
-	s.Largest.ReadBack = run.ReadBack
+	s.Largest.ReadBack, s.Largest.UnwatchedFile = run.ReadBack, run.UnwatchedFile
 	if s.Trials == 0 {
 		s.Trials, s.Gain, s.Largest.Utilization = 1, 1, run.Utilization
 	}
@@ -200,11 +209,18 @@ func (s GPUSharing) WithFullRun(room GPURoom, run FullRun) GPUSharing {
 	return s
 }
 
-// WithoutRoomFor returns the state after one of some trials on a GPU has run out of memory.
-func (s GPUSharing) WithoutRoomFor(trials int) GPUSharing {
-	if trials > 1 && (s.Ceiling == 0 || trials <= s.Ceiling) {
-		s.Ceiling, s.CeilingReason = trials-1, fmt.Sprintf("one of %d ran out of memory", trials)
+// WithMemoryError returns the state after one of some trials on a GPU has run out of memory. It may be too large for any number.
+func (s GPUSharing) WithMemoryError(trials int) GPUSharing {
+	s.Suspect = max(s.Suspect, trials)
+	return s
+}
+
+// WithRetryAlone returns the state after such a trial has succeeded alone. isErrorReal is false if every trial logs that line.
+func (s GPUSharing) WithRetryAlone(isErrorReal bool) GPUSharing {
+	if isErrorReal && s.Suspect > 1 && (s.Ceiling == 0 || s.Suspect <= s.Ceiling) {
+		s.Ceiling, s.CeilingReason = s.Suspect-1, fmt.Sprintf("one of %d ran out of memory", s.Suspect)
 	}
+	s.Suspect = 0
 	return s
 }
 
@@ -212,14 +228,15 @@ func (s GPUSharing) WithoutRoomFor(trials int) GPUSharing {
 func (s GPUSharing) Describe(room GPURoom) string {
 	capacity, reason := s.capacity(room)
 	trials := max(1, min(s.Trials, capacity))
-	text := fmt.Sprintf("GPU sharing: %d trials run on each %s", trials, s.Kind)
-	if trials == 1 {
-		text = "GPU sharing: 1 trial runs on each " + s.Kind
-	} else if trials == s.Trials {
+	text := fmt.Sprintf("GPU sharing: %s per %s", plural.Count(trials, "trial"), s.Kind)
+	if trials > 1 && trials == s.Trials {
 		text += fmt.Sprintf(", about %.1f times as fast as one alone", s.Gain)
 	}
-	if s.nextStep(room) > s.Trials {
-		return fmt.Sprintf("%s; %d may be faster", text, s.nextStep(room))
+	switch next := s.nextStep(room); {
+	case next > s.Trials && s.IsTrying:
+		return fmt.Sprintf("%s; the step to %d has no verdict so far", text, next)
+	case next > s.Trials:
+		return fmt.Sprintf("%s; the next step would be %d", text, next)
 	}
 	return text + "; no more, because " + reason
 }

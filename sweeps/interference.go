@@ -17,9 +17,28 @@ type Interference struct {
 
 // InterferenceRecord is what a sweep has learned from such reports. Its slices are immutable.
 type InterferenceRecord struct {
-	// HarmlessErrors are the kinds of the lines that have recurred in a trial alone.
-	HarmlessErrors []string  `json:"harmless_errors,omitempty"`
-	Choice         GPUChoice `json:"choice,omitzero"`
+	// HarmlessErrors are the kinds of the lines that need no neighbor, or that have changed no score.
+	HarmlessErrors []string `json:"harmless_errors,omitempty"`
+	// HasCleanTrial says that a trial has run to its end without a line about GPU memory. Such a line is then no routine notice, even if a
+	// large trial logs it alone too.
+	HasCleanTrial bool `json:"clean_trial,omitempty"`
+	// PortRepeats counts the trials that ran again for a port, and BindError is the latest one's line.
+	PortRepeats int64     `json:"port_repeats,omitempty"`
+	BindError   string    `json:"bind_error,omitempty"`
+	Choice      GPUChoice `json:"choice,omitzero"`
+}
+
+// WhyOnePerMachine says why a machine runs only one trial of a sweep at a time; empty if it runs more. Running one after another is cheaper than
+// running each twice. Once most trials have needed no repeat, they run together again, because the collisions may have been by chance.
+func (s *Sweep) WhyOnePerMachine() string {
+	r := &s.Interference
+	switch {
+	case r.Choice.IsFixed():
+		return "the script always selects GPU " + r.Choice.GPUs + "; hint: do not set CUDA_VISIBLE_DEVICES in the script"
+	case r.PortRepeats > 1 && 4*r.PortRepeats > s.Finished && r.FirstSuspect([]string{r.BindError}) != "":
+		return "trials use the same port; hint: let each use its own, such as `$SWATH_PORT`"
+	}
+	return ""
 }
 
 // GPUChoice is what the attempts of a sweep have set CUDA_VISIBLE_DEVICES to.
@@ -45,14 +64,6 @@ func (c GPUChoice) With(chosen, assigned string) GPUChoice {
 // IsFixed reports whether all trials take the same GPUs, whichever they are given.
 func (c GPUChoice) IsFixed() bool { return c.IsRepeated && c.Overrides && !c.Varies }
 
-// Describe says what follows from a fixed choice; empty for any other.
-func (c GPUChoice) Describe() string {
-	if !c.IsFixed() {
-		return ""
-	}
-	return "the script always selects GPU " + c.GPUs + ", so each machine runs one trial at a time; hint: do not set CUDA_VISIBLE_DEVICES in the script"
-}
-
 // FirstSuspect returns the first of some lines that is not known to be harmless; empty for none.
 func (r *InterferenceRecord) FirstSuspect(lines []string) string {
 	for _, line := range lines {
@@ -63,7 +74,15 @@ func (r *InterferenceRecord) FirstSuspect(lines []string) string {
 	return ""
 }
 
-// AddHarmless records lines that a trial has logged alone too.
+// FirstMemorySuspect is FirstSuspect for the lines about GPU memory.
+func (r *InterferenceRecord) FirstMemorySuspect(lines []string) string {
+	if r.HasCleanTrial && len(lines) > 0 {
+		return lines[0]
+	}
+	return r.FirstSuspect(lines)
+}
+
+// AddHarmless adds lines to HarmlessErrors.
 func (r *InterferenceRecord) AddHarmless(lines []string) {
 	const maxKinds = 50
 	for _, line := range lines {

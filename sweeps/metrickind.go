@@ -50,7 +50,7 @@ const (
 
 // Role returns the role of the metric. value is its value in the trials that are shown.
 func (m MetricInfo) Role(value float64) DisplayRole {
-	isSpeed := IsSpeedMetric(m.Name) || DependsOnLoad(m.Name) // elsewhere, latency ranks as a goal
+	isSpeed := IsSpeedMetric(m.Name) || strings.Contains(strings.ToLower(m.Name), "latency") // elsewhere, latency ranks as a goal
 	switch {
 	case !m.Kind.IsMeasured():
 		return DisplayHidden
@@ -122,10 +122,14 @@ func IsSpeedMetric(metric string) bool {
 	return slices.ContainsFunc(words, isSpeed) && !NamesScore(metric)
 }
 
-// DependsOnLoad reports whether a metric's name is that of a time or a rate that other programs on the machine change. A count of operations is none.
+// DependsOnLoad reports whether a metric's name is that of a time or a rate that other programs on the machine change. A count of operations is
+// none, and neither is the error of a predicted time.
 func DependsOnLoad(metric string) bool {
-	name := strings.ToLower(metric)
-	return strings.Contains(name, "latency") || (IsSpeedMetric(metric) && !strings.Contains(name, "flo"))
+	has := func(words ...string) bool {
+		return slices.ContainsFunc(metricNameWords(metric), func(word string) bool { return slices.Contains(words, word) })
+	}
+	isSpeed := (IsSpeedMetric(metric) && !has("flos", "flops")) || has("wall", "walltime", "sps", "qps", "rps", "tps", "mfu")
+	return strings.Contains(strings.ToLower(metric), "latency") || (isSpeed && !NamesScore(metric))
 }
 
 // isTestScore reports whether a metric's name is that of a score on the test data.

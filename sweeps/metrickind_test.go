@@ -58,3 +58,14 @@ func TestCurvesFirst(t *testing.T) {
 		t.Errorf("the order is %v, want %v", got, want)
 	}
 }
+
+func TestDependsOnLoad(t *testing.T) {
+	for name, want := range map[string]bool{
+		"duration_s": true, "latency_ms": true, "train_runtime": true, "val_time": true, "SPS": true, "walltime": true, "tensorflow_time": true, "it/s": true,
+		"val_loss": false, "flops": false, "total_flos": false, "val_mae_seconds": false, "rmse_ms": false, "val_loss_duration": false,
+	} {
+		if got := DependsOnLoad(name); got != want {
+			t.Errorf("%s: got %t, want %t", name, got, want)
+		}
+	}
+}

@@ -64,27 +64,28 @@ func (at *attempt) footprint(out sweeps.Outcome) *sweeps.Footprint {
 	if isAdopted || load.age == 0 {
 		return nil
 	}
-	return &sweeps.Footprint{
-		GPUMemory: measured.GPUMemory, Memory: measured.Memory, ReadBack: at.filesReadBack(out.ModelUse),
+	f := &sweeps.Footprint{
+		GPUMemory: measured.GPUMemory, Memory: measured.Memory,
 		Cores: load.cpuTime.Seconds() / load.age.Seconds(), Utilization: 100 * load.gpuTime.Seconds() / load.age.Seconds(),
 	}
+	if out.ModelUse != nil {
+		const maxListed = 20
+		f.ReadBack = out.ModelUse.ReadBack[:min(len(out.ModelUse.ReadBack), maxListed)]
+	}
+	f.UnwatchedFile = at.findUnwatchedFile(out.ModelUse)
+	return f
 }
 
-// filesReadBack returns some files of the project that the attempt has written and then read. Python's record lacks the writes of native code.
-func (at *attempt) filesReadBack(models *sweeps.ModelUse) (names []string) {
-	const maxListed = 20
-	if models != nil {
-		names = slices.Clone(models.ReadBack)
+// findUnwatchedFile returns a file that the attempt's Python has read after it was written during the attempt, unless the rule for models covers it.
+func (at *attempt) findUnwatchedFile(models *sweeps.ModelUse) string {
+	if at.opens == nil {
+		return ""
 	}
-	isWritten := map[string]bool{}
-	for _, f := range at.readOpens() {
-		isWritten[f.Path] = isWritten[f.Path] || f.Operation == code.OpWrite
-		if f.Operation != code.OpRead || !(isWritten[f.Path] || at.opens.hasArisenMeanwhile(f)) {
-			continue
-		}
-		if name, isShared := at.nameOfOpened(f.Path); isShared && !code.IsCache(name) && !slices.Contains(names, name) {
-			names = append(names, name)
+	for _, name := range at.opens.freshReads { // the record has ended
+		isWatched := models != nil && slices.Contains(slices.Concat(models.ReadBack, models.Loaded), name)
+		if !isWatched && code.MayBeInput(name) {
+			return name
 		}
 	}
-	return names[:min(len(names), maxListed)]
+	return ""
 }

@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"slices"
 	"strings"
 
 	"swath/internal/lazyregexp"
@@ -10,15 +11,16 @@ import (
 	"swath/worker/gpu"
 )
 
-// interference returns the signs that another trial has disturbed an attempt that has ended; nil for none. A retry's log is searched even without
-// a neighbor, because a line that recurs there is harmless.
+// interference returns the signs that another trial has disturbed an attempt that has ended; nil for none. The log of a retry, or of a trial
+// with a GPU, is searched even without a neighbor, because that shows which lines are harmless.
 func (at *attempt) interference() *sweeps.Interference {
 	at.meter.mu.Lock()
 	mayHaveMissedNeighbor := at.meter.isAdopted && at.agent.cfg.Slots > 1
 	seen := sweeps.Interference{HadNeighbor: at.measuredSoFar().SharedWorker || mayHaveMissedNeighbor}
 	at.meter.mu.Unlock()
-	if (seen.HadNeighbor || at.start.Ref.Attempt > 1) && !at.wroteNothing() {
-		seen.BindErrors, seen.MemoryErrors = exec.FindContentionErrors(at.dir)
+	hasGPU := len(at.start.GPUs) > 0
+	if (seen.HadNeighbor || at.start.Ref.Attempt > 1 || hasGPU) && !at.wroteNothing() {
+		seen.BindErrors, seen.MemoryErrors = exec.FindContentionErrors(at.dir, hasGPU)
 	}
 	seen.ChosenGPUs = at.chosenGPUs()
 	if seen.BindErrors == nil && seen.MemoryErrors == nil && seen.ChosenGPUs == "" {
@@ -38,14 +40,16 @@ func (at *attempt) chosenGPUs() (value string) {
 	if len(at.start.GPUs) == 0 || at.task.Trainer != "" || isConfined || run == nil {
 		return ""
 	}
-	isRecorded := at.readOpens().IsComplete()
-	if isRecorded {
-		value = at.opens.gpus // the record has ended
+	inSource := func() string {
+		return command.FindGPUSelection(at.task.Command, at.agent.provenances.programIn(at, run.Dir).Sources()).Value
 	}
-	if value == "" {
-		found := command.FindGPUSelection(at.task.Command, at.agent.provenances.programIn(at, run.Dir).Sources())
-		if !isRecorded || !strings.Contains(found.Where, ".py:") {
-			value = found.Value
+	if !at.readOpens().IsComplete() {
+		value = inSource()
+	} else if value = at.opens.gpus; value == "" { // the record has ended
+		// A wrapper may have set the variable, perhaps to the number that was assigned anyway.
+		inherited := at.opens.inheritedGPUs
+		if !slices.Contains(at.agent.gpus.set.Env(at.start.GPUs), "CUDA_VISIBLE_DEVICES="+inherited) || inherited == inSource() {
+			value = inherited
 		}
 	}
 	return gpuNumbers().FindString(strings.ReplaceAll(value, " ", ""))

@@ -26,11 +26,13 @@ type openLog struct {
 	realDir string
 	began   time.Time // by the clock of that directory's file system
 
-	mu     sync.Mutex
-	opens  code.Opens
-	offset int
-	gpus   string // the last value that the script has given CUDA_VISIBLE_DEVICES
-	poll   *time.Timer
+	mu         sync.Mutex
+	opens      code.Opens
+	offset     int
+	freshReads []string // by name; see [code.OpFreshRead]
+	// These are the last values of CUDA_VISIBLE_DEVICES that the script has set, and that an interpreter has started with.
+	gpus, inheritedGPUs string
+	poll                *time.Timer
 }
 
 // sweepOpens has what the records of a sweep's attempts on this worker show together.
@@ -85,7 +87,9 @@ func (at *attempt) withOverlay(cmd exec.Command, dir string, files []code.Overla
 	}
 	at.pooledDir = nil // the record is in the attempt's directory
 	at.followOpens(dir, time.Now())
-	variable, err := at.opens.overlay.Create(files, at.recordedRoots(cmd, dir))
+	overlay := at.opens.overlay
+	overlay.RecordsFreshReads = at.task.Resources.AutoGPU
+	variable, err := overlay.Create(files, at.recordedRoots(cmd, dir))
 	cmd.Env = append(slices.Clip(cmd.Env), variable, environ.Prepend(append(os.Environ(), cmd.Env...), "PYTHONPATH", hooks))
 	return cmd, err
 }
@@ -172,11 +176,18 @@ func (at *attempt) addOpens(added code.Opens) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	for _, f := range added {
-		if f.Operation == code.OpGPUs {
-			at.opens.gpus = f.Path
-			continue
+		switch log := at.opens; f.Operation {
+		case code.OpGPUs:
+			log.gpus = f.Path
+		case code.OpFreshRead:
+			if name, isShared := at.nameOfOpened(f.Path); isShared { // a view moves later
+				log.freshReads = append(log.freshReads, name)
+			}
+		case code.OpInheritedGPUs:
+			log.inheritedGPUs = f.Path
+		default:
+			log.opens = append(log.opens, f)
 		}
-		at.opens.opens = append(at.opens.opens, f)
 		if name, isShared := at.nameOfOpened(f.Path); isShared && f.Operation == code.OpWrite && len(all.written) < maxRememberedFiles {
 			all.written[name] = true
 		}

@@ -174,7 +174,7 @@ func (at *attempt) collisionHint(out sweeps.Outcome) (hint sweeps.Hint) {
 		return hint
 	}
 	return sweeps.Hintf(sweeps.WarnCollision, "concurrent trials seem to interfere with each other: %s; "+
-		"hint: %s; hint: or let each trial use its own directory, such as ${artifacts}",
+		"hint: %s; hint: or let each trial use its own directory or port, such as ${artifacts} or $SWATH_PORT",
 		out.Message, sweeps.EntryHint("to run one trial at a time, add to the sweep file", "max_concurrent_trials: 1"))
 }
 

@@ -36,10 +36,12 @@ func (r *reporter) announceSecondChances(p *sweeps.Progress) {
 	}
 }
 
+var urgentNotes = []sweeps.WarningKind{sweeps.WarnGPUUnneeded, sweeps.WarnAddedOutputs, sweeps.WarnEditIgnored, sweeps.WarnEditApplied, sweeps.WarnInterference}
+
 // printUrgentAdvice prints the notes that cannot wait for the summary, because starting over still costs little.
 func (r *reporter) printUrgentAdvice(list sweeps.Warnings) {
 	for _, w := range list {
-		isUrgent := slices.Contains([]sweeps.WarningKind{sweeps.WarnGPUUnneeded, sweeps.WarnAddedOutputs, sweeps.WarnEditIgnored, sweeps.WarnEditApplied}, w.Kind)
+		isUrgent := slices.Contains(urgentNotes, w.Kind)
 		if isUrgent && !slices.Contains(r.printedAdvice, w.Kind) {
 			r.printedAdvice = append(r.printedAdvice, w.Kind)
 			r.a.Note("note: %s", sweeps.BreakMessageIntoLines(w.String()))

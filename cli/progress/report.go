@@ -75,7 +75,7 @@ func (r *reporter) printResults(ctx context.Context, cl *home.Client, end *sweep
 	for _, w := range end.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnEarlier && len(file.WarmStart) > 0 }) {
 		r.a.Note("%s", w.Message())
 	}
-	notes := []sweeps.WarningKind{sweeps.WarnFinalValue, sweeps.WarnCheckout, sweeps.WarnExtraData}
+	notes := []sweeps.WarningKind{sweeps.WarnFinalValue, sweeps.WarnCheckout, sweeps.WarnExtraData, sweeps.WarnGPUSharing}
 	for _, w := range end.AllWarnings.Where(func(k sweeps.WarningKind) bool { return slices.Contains(notes, k) }) {
 		r.a.Note("note: %s", sweeps.BreakMessageIntoLines(w.String()))
 	}

@@ -174,7 +174,7 @@ func (a *commands) beginRun(ctx context.Context, cl *home.Client, f *sweepfile.F
 		if limit := f.Spec.MaxConcurrentTrials; limit > 0 {
 			slots = min(slots, limit)
 		}
-		if slots > 0 && f.Count.Trials != 1 {
+		if slots > 0 && f.Count.Trials != 1 && !f.Spec.Resources.AutoGPU {
 			plan += fmt.Sprintf("; %d at a time", slots)
 		}
 		a.Note("%s", plan)

@@ -105,7 +105,7 @@ const (
 	blockedByPreparation
 	blockedByDriver
 	blockedByTimedTrial
-	blockedByChosenGPU
+	blockedByRivalOnHost
 )
 
 // workerBlock returns the first reason why the worker must not get trials of the sweep for now.
@@ -123,8 +123,8 @@ func (s *State) workerBlock(sw *sweep, w *worker) workerBlock {
 		return blockedByDriver
 	case w.runsTimedTrial(sw):
 		return blockedByTimedTrial
-	case w.hostRunsTrialOnChosenGPU(sw):
-		return blockedByChosenGPU
+	case w.hostRunsRivalTrial(sw):
+		return blockedByRivalOnHost
 	}
 	return workerNotBlocked
 }
@@ -132,7 +132,7 @@ func (s *State) workerBlock(sw *sweep, w *worker) workerBlock {
 // isUnfit reports whether the sweep avoids the worker for another reason than a trial that it runs there.
 func (s *State) isUnfit(sw *sweep, w *worker) bool {
 	block := s.workerBlock(sw, w)
-	return block != workerNotBlocked && block != blockedByTimedTrial && block != blockedByChosenGPU
+	return block != workerNotBlocked && block != blockedByTimedTrial && block != blockedByRivalOnHost
 }
 
 // followsFailures reports whether trials of the sweep have failed on the worker.
@@ -156,8 +156,8 @@ func (b workerBlock) describe(sw *sweep, w *worker) string {
 			"hint: repair the driver and restart the worker, or add resources: {gpus: 0} to the sweep file", w.Name)
 	case blockedByTimedTrial:
 		return fmt.Sprintf("worker %s runs one trial of this sweep at a time, because their time counts; hint: to run more, pass --slots", w.Name)
-	case blockedByChosenGPU:
-		return sw.Interference.Choice.Describe()
+	case blockedByRivalOnHost:
+		return fmt.Sprintf("worker %s runs one trial of this sweep at a time, because %s", w.Name, sw.WhyOnePerMachine())
 	default:
 		return ""
 	}

@@ -147,11 +147,14 @@ func (sw *sweep) roomOn(w *worker, g sweeps.GPU) sweeps.GPURoom {
 		room.LimitTo(sw.maxSharingTrials()/sweepGPUs, "a search runs at most a fifth of its trials at once")
 	}
 	declared := sw.policy.Resources.Max(sw.LargestRequest)
-	for _, r := range [][2]float64{{float64(g.Memory), float64(declared.GPUMemory)}, {room.Memory * sweeps.GiB, float64(declared.Memory)}, {room.Cores, declared.CPUs}} {
-		if total, each := r[0], r[1]; each > 0 {
-			room.LimitTo(int(total/each), "of the other requests under resources")
+	fit := func(total, each float64, key string) {
+		if each > 0 {
+			room.LimitTo(int(total/each), "of resources."+key)
 		}
 	}
+	fit(room.GPUMemory, float64(declared.GPUMemory)/sweeps.GiB, "gpu_memory")
+	fit(room.Memory, float64(declared.Memory)/sweeps.GiB, "memory")
+	fit(room.Cores, declared.CPUs, "cpus")
 	return room
 }
 
@@ -260,10 +263,13 @@ func (s *State) learnFromAttempt(sw *sweep, w *worker, t *sweeps.Trial, out swee
 	}
 	device := w.gpuByID(w.gpuShares[t.TrialKey][0].GPU)
 	sharing, room := sw.sharingOn(device), sw.roomOn(w, device)
-	if g != nil && out.Class == sweeps.ClassOOM {
-		sharing = sharing.WithoutRoomFor(len(g.trials))
+	switch {
+	case g != nil && out.Class == sweeps.ClassOOM:
+		sharing = sharing.WithMemoryError(len(g.trials))
+	case g == nil && out.OK(): // a retry alone
+		sharing = sharing.WithRetryAlone(sw.Interference.HasCleanTrial)
 	}
-	if out.Footprint != nil {
+	if out.Footprint != nil && out.Class != sweeps.ClassOOM { // no number would make room for that one
 		sharing = sharing.WithFootprint(*out.Footprint)
 	}
 	if g != nil && out.Footprint != nil && out.OK() {

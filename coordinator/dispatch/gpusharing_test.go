@@ -39,8 +39,8 @@ func TestWhatLimitsSharing(t *testing.T) {
 		peak    int
 		summary string
 	}{
-		"no gain":         {func(m *gpuMachine, _ *Policy) { m.saturation = 2 }, 8, "as fast as one alone; no more, because 8 were not a fifth faster"},
-		"a busy GPU":      {func(m *gpuMachine, _ *Policy) { m.saturation = 1 }, 1, "1 trial runs on each GPU; no more, because one keeps it busy 98% of the time"},
+		"no gain":         {func(m *gpuMachine, _ *Policy) { m.saturation = 2 }, 8, "as fast as one alone; no more, because 8 were less than 20% faster"},
+		"a busy GPU":      {func(m *gpuMachine, _ *Policy) { m.saturation = 1 }, 1, "1 trial per GPU; no more, because one keeps it busy 98% of the time"},
 		"GPU memory":      {footprint(func(_ *gpuAttempt, f *sweeps.Footprint) { f.GPUMemory = 20 }), 3, "20 GiB of its memory"},
 		"most GPU memory": {footprint(func(_ *gpuAttempt, f *sweeps.Footprint) { f.GPUMemory = 41 }), 1, "41 GiB of its memory"},
 		"unknown memory":  {footprint(func(_ *gpuAttempt, f *sweeps.Footprint) { f.GPUMemory = 0 }), 1, "shown none"},
@@ -50,9 +50,15 @@ func TestWhatLimitsSharing(t *testing.T) {
 		"files of their own": {
 			footprint(func(a *gpuAttempt, f *sweeps.Footprint) { f.ReadBack, f.Cores = []string{string(a.ID)}, 12 }), 2, "cores",
 		},
+		"files that no rule watches": {footprint(func(a *gpuAttempt, f *sweeps.Footprint) { f.UnwatchedFile = string(a.ID) }), 1, "reads it back"},
+		"a cache": {
+			footprint(func(a *gpuAttempt, f *sweeps.Footprint) {
+				f.UnwatchedFile, f.Cores = map[int64]string{0: "features.npy"}[a.Ref.Index], 12
+			}), 2, "cores",
+		},
 		"a search":        {func(_ *gpuMachine, p *Policy) { p.Searches, p.RunCap = true, 15 }, 3, "a fifth of its trials"},
 		"max_concurrent":  {func(_ *gpuMachine, p *Policy) { p.MaxConcurrentTrials = 3 }, 3, "max_concurrent_trials"},
-		"declared memory": {func(_ *gpuMachine, p *Policy) { p.Resources.GPUMemory = 40 * gib }, 2, "other requests"},
+		"declared memory": {func(_ *gpuMachine, p *Policy) { p.Resources.GPUMemory = 40 * gib }, 2, "resources.gpu_memory"},
 		"given slots":     {func(m *gpuMachine, _ *Policy) { m.worker.OwnGPU, m.worker.Slots = false, 2 }, 2, "no more slots"},
 		"exclusive mode":  {func(m *gpuMachine, _ *Policy) { m.worker.GPUs[0].Exclusive = true }, 1, "only one process"},
 		"a time limit":    {func(_ *gpuMachine, p *Policy) { p.SharingObstacle = "a time limit ends trials" }, 1, ""},
@@ -209,4 +215,55 @@ func TestTimedTrialsRunOneToAWorker(t *testing.T) {
 			t.Errorf("%s: %d trials ran at a time, want %d", name, *peak, c.peak)
 		}
 	}
+}
+
+func TestTrialsThatNeedOnePort(t *testing.T) {
+	t.Parallel()
+	for _, changesScore := range []bool{true, false} {
+		m, attempts := newGPUMachine(t, smallModel, 0, 4, sweeps.Quota{}), 0
+		m.alter = func(a *gpuAttempt, out *sweeps.Outcome) {
+			attempts++
+			if a.hadCompany && a.Ref.Index%4 > 0 {
+				out.Interference = &sweeps.Interference{HadNeighbor: true, BindErrors: []string{"OSError: Address already in use"}}
+				a.score = map[bool]float64{true: 1}[changesScore]
+			}
+		}
+		m.submit(scoredSweep, 10, Policy{})
+		m.run()
+		if why := m.record(0).WhyOnePerMachine(); attempts > 13 || (why != "") != changesScore {
+			t.Errorf("changesScore %t: 10 trials took %d attempts; %q", changesScore, attempts, why)
+		}
+	}
+}
+
+func TestAMemoryErrorStaysSuspectIfOnlyLargeTrialsLogItAlone(t *testing.T) {
+	t.Parallel()
+	for everyTrialLogs, isRepeated := range map[bool]bool{true: false, false: true} {
+		m := newGPUMachine(t, smallModel, 0, 1, sweeps.Quota{})
+		m.alter = func(a *gpuAttempt, out *sweeps.Outcome) {
+			if everyTrialLogs || a.Ref.Index == 0 || (a.Ref.Index == 6 && a.hadCompany) {
+				out.Interference = &sweeps.Interference{HadNeighbor: a.hadCompany, MemoryErrors: []string{"CUDA out of memory"}}
+			}
+		}
+		m.submit(scoredSweep, 8, Policy{Resources: sweeps.Resources{GPUs: 0.5}})
+		m.run()
+		if attempts := m.store.trials[scoredSweep][6].Attempt; (attempts > 1) != isRepeated {
+			t.Errorf("everyTrialLogs %t: a late trial had %d attempts", everyTrialLogs, attempts)
+		}
+	}
+}
+
+func TestAnInterruptedTrialDoesNotResumeASpoiledCheckpoint(t *testing.T) {
+	t.Parallel()
+	m := newGPUMachine(t, smallModel, 0, 1, sweeps.Quota{})
+	m.alter = func(a *gpuAttempt, out *sweeps.Outcome) {
+		if a.Ref.Index == 0 && a.Ref.Attempt == 1 {
+			m.step(CheckpointSaved{Worker: a.Worker, Ref: a.Ref, Checkpoint: sweeps.Checkpoint{Digest: "spoiled", Step: 3}})
+			out.Class, out.Interference = sweeps.ClassPreempted, &sweeps.Interference{HadNeighbor: true, MemoryErrors: []string{"CUDA out of memory"}}
+		} else if a.Ref.Index == 0 && (a.From.Digest != "" || a.LocalSince > 0 || a.hadCompany) {
+			t.Errorf("the retry is no plain run: %+v", a.Start)
+		}
+	}
+	m.submit(scoredSweep, 2, Policy{Resources: sweeps.Resources{GPUs: 0.5}})
+	m.run()
 }

@@ -11,53 +11,83 @@ import (
 
 // judgeInterference returns the outcome of an attempt that a neighbor may have spoiled. Its trial then runs again, free of charge, and without
 // that neighbor: on a whole GPU, or on an empty worker.
-func (s *State) judgeInterference(sw *sweep, w *worker, t *sweeps.Trial, out sweeps.Outcome) sweeps.Outcome {
+func (s *State) judgeInterference(sw *sweep, w *worker, t *sweeps.Trial, out sweeps.Outcome, metrics map[string]sweeps.Summary) sweeps.Outcome {
 	seen, record := *cmp.Or(out.Interference, &sweeps.Interference{}), &sw.Interference
 	out.Interference = nil
+	if len(t.Machines) > 0 || sw.isStopRequested(t) {
+		return out
+	}
 	if len(w.GPUs) < 2 { // there is nothing to choose
 		seen.ChosenGPUs = ""
 	} else if seen.ChosenGPUs != "" || out.OK() {
 		record.Choice = record.Choice.With(seen.ChosenGPUs, w.gpuNumbersOf(t))
 	}
-	isFinished := out.Class.FinishesTrial()
-	hasFailed := out.IsCrash() || out.Class == sweeps.ClassOOM
-	if len(t.Machines) > 0 || sw.isStopRequested(t) || (!isFinished && !hasFailed) {
-		return out
+	hadNeighbor := seen.HadNeighbor && !t.Alone
+	sharedGPU := hadNeighbor && sw.mayHaveSharedGPU(w, t)
+	mayShareChosenGPU := hadNeighbor && seen.ChosenGPUs != ""
+	if out.OK() {
+		sw.learnHarmlessLines(t, seen, !hadNeighbor, !sharedGPU && !mayShareChosenGPU, metrics)
 	}
 
-	hadNeighbor := seen.HadNeighbor && !t.Alone
-	sharedGPU := hadNeighbor && len(w.gpuShares[t.TrialKey]) > 0 && !w.hasWholeGPUs(t)
-	mayShareChosenGPU := hadNeighbor && seen.ChosenGPUs != ""
-	bindError, memoryError := record.FirstSuspect(seen.BindErrors), record.FirstSuspect(seen.MemoryErrors)
+	bindError, memoryError := record.FirstSuspect(seen.BindErrors), record.FirstMemorySuspect(seen.MemoryErrors)
 	class, line := sweeps.ClassOOM, memoryError
 	switch {
 	case bindError != "" && hadNeighbor:
 		class, line, t.Alone = sweeps.ClassExit, bindError, true
+		record.PortRepeats, record.BindError = record.PortRepeats+1, bindError
 	case mayShareChosenGPU && (memoryError != "" || out.Class == sweeps.ClassOOM):
 		t.Alone = true
-	case sharedGPU && memoryError != "" && isFinished: // giveMoreMemory sees to one that has failed
+	case sharedGPU && memoryError != "" && out.Class != sweeps.ClassOOM: // giveMoreMemory sees to that class
 		t.Alone = !s.giveWholeGPU(sw, t)
 	default:
-		wasRepeated := slices.ContainsFunc(t.Past, func(a sweeps.PastAttempt) bool { return a.Outcome.Has(sweeps.CauseInterference) })
-		if wasRepeated && isFinished {
-			record.AddHarmless(slices.Concat(seen.BindErrors, seen.MemoryErrors))
-		}
 		return out
 	}
 
-	out.Cause = sweeps.CauseInterference
-	if isFinished {
-		out.Class, out.Message = class, line
+	endedAtError := out.Class == sweeps.ClassOOM || (out.Resumption != nil && out.Resumption.Stalled)
+	if !endedAtError { // its checkpoints may be spoiled too
 		retireOwnCheckpoints(t)
 		t.Trained, t.Pruning = 0, sweeps.Pruning{}
 		removeFromBestCheckpoints(sw.Sweep, t.Index)
 	}
-	warning := sweeps.Warning{Kind: sweeps.WarnInterference, Problem: out.Cause.Message() + cmp.Or(line, out.Message)}
+	if out.Class.FinishesTrial() || out.Class == sweeps.ClassDiverged {
+		out.Class, out.Message = class, line
+	}
+	if out.IsCrash() || out.Class == sweeps.ClassOOM {
+		out.Cause = sweeps.CauseInterference
+	}
+	warning := sweeps.Warning{Kind: sweeps.WarnInterference, Problem: sweeps.CauseInterference.Message() + cmp.Or(line, out.Message)}
 	if class == sweeps.ClassExit {
 		warning.Fix = "let each trial use its own port, such as `$SWATH_PORT`"
 	}
 	s.warn(sw, t, warning)
 	return out
+}
+
+// learnHarmlessLines learns from a successful attempt, which may have had its worker or its GPUs to itself.
+func (sw *sweep) learnHarmlessLines(t *sweeps.Trial, seen sweeps.Interference, hadOwnWorker, hadOwnGPUs bool, metrics map[string]sweeps.Summary) {
+	record := &sw.Interference
+	record.HasCleanTrial = record.HasCleanTrial || len(seen.MemoryErrors) == 0
+	if hadOwnWorker {
+		record.AddHarmless(seen.BindErrors)
+	}
+	if hadOwnGPUs {
+		record.AddHarmless(seen.MemoryErrors)
+	}
+	// The port of an optional dashboard is free in the repeat, so only the score shows that it does not matter.
+	if n := len(t.Past); n > 0 && t.Past[n-1].Outcome.Has(sweeps.CauseInterference) && t.Past[n-1].Outcome.ExitCode == 0 {
+		before, now := t.Metrics[sw.policy.Objective], metrics[sw.policy.Objective]
+		if t.Past[n-1].Outcome.Class == sweeps.ClassExit && now.Count > 0 && before.Count == now.Count && before.Last == now.Last {
+			record.AddHarmless([]string{t.Past[n-1].Outcome.Message})
+		}
+	}
+}
+
+// mayHaveSharedGPU reports whether another trial may have had a part of a running trial's GPU.
+func (sw *sweep) mayHaveSharedGPU(w *worker, t *sweeps.Trial) bool {
+	if w.sharedGPUOf(t) != nil {
+		return sw.sharerOf(t).most > 1
+	}
+	return slices.ContainsFunc(w.gpuShares[t.TrialKey], func(s sweeps.GPUShare) bool { return s.Part < sweeps.WholeGPU })
 }
 
 // gpuNumbersOf returns a trial's GPUs as a script would select them.
@@ -74,9 +104,9 @@ func (w *worker) runsTimedTrial(sw *sweep) bool {
 	return sw.policy.RanksByTime && w.RunsOneTimedTrial(sw.request.needs) && w.holdsTrialOf(sw)
 }
 
-// hostRunsTrialOnChosenGPU reports whether another trial of the sweep on the worker's machine would take the same GPU.
-func (w *worker) hostRunsTrialOnChosenGPU(sw *sweep) bool {
-	return sw.Interference.Choice.IsFixed() && len(w.GPUs) > 1 && slices.ContainsFunc(w.workersOnSameHost(), func(other *worker) bool { return other.holdsTrialOf(sw) })
+// hostRunsRivalTrial reports whether another trial of the sweep on the worker's machine would take the same GPU or port.
+func (w *worker) hostRunsRivalTrial(sw *sweep) bool {
+	return sw.WhyOnePerMachine() != "" && slices.ContainsFunc(w.workersOnSameHost(), func(other *worker) bool { return other.holdsTrialOf(sw) })
 }
 
 // holdsTrialOf counts queued trials too, because the worker starts them without asking.

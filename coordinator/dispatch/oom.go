@@ -62,22 +62,21 @@ func excuseOOMOnCrowdedGPU(t *sweeps.Trial, out sweeps.Outcome) sweeps.Outcome {
 
 // giveMoreMemory reports whether an attempt may have run out of memory, and the next one will have more.
 func (s *State) giveMoreMemory(sw *sweep, w *worker, t *sweeps.Trial, out sweeps.Outcome, hasMetrics bool) bool {
+	sharedGPU := sw.mayHaveSharedGPU(w, t)
 	if out.Class != sweeps.ClassOOM {
 		// Many libraries do not name the cause if a neighbor has taken the memory. One attempt on a whole GPU finds out.
-		sharedGPU := len(w.gpuShares[t.TrialKey]) > 0 && !w.hasWholeGPUs(t)
 		failedAtStart := out.Class == sweeps.ClassExit && !hasMetrics
 		return sharedGPU && failedAtStart && s.giveWholeGPU(sw, t)
 	}
-	filledOwnGPU := out.Device && w.hasWholeGPUs(t)
-	filledSharedGPU := out.Device && !filledOwnGPU && len(w.gpuShares[t.TrialKey]) > 0
+	filledOwnGPU := out.Device && len(w.gpuShares[t.TrialKey]) > 0 && !sharedGPU
 	switch {
-	case filledSharedGPU && s.giveWholeGPU(sw, t):
+	case out.Device && sharedGPU && s.giveWholeGPU(sw, t):
 		return true
 	case !filledOwnGPU && !t.Alone && w.Slots > 1:
 		t.Alone = true
 		return true
 	}
-	return s.raiseMemoryFloor(sw, w, t, out)
+	return s.raiseMemoryFloor(sw, w, t, out, filledOwnGPU)
 }
 
 // giveWholeGPU lets the trial's next attempts have a GPU to themselves, and reports whether the quota allows that.
@@ -100,10 +99,10 @@ func (w *pendingTrials) forgetMemoryNeeds(t *sweeps.Trial) {
 
 // raiseMemoryFloor raises the trial's memory floor if its attempt ran out of memory that it did not share. It reports whether the
 // floor rose and another worker or GPU has enough memory.
-func (s *State) raiseMemoryFloor(sw *sweep, w *worker, t *sweeps.Trial, out sweeps.Outcome) bool {
+func (s *State) raiseMemoryFloor(sw *sweep, w *worker, t *sweeps.Trial, out sweeps.Outcome, filledOwnGPU bool) bool {
 	floor := sw.waiting.memoryFloors[t.Index]
 	switch {
-	case out.Device && w.hasWholeGPUs(t):
+	case filledOwnGPU:
 		for _, share := range w.gpuShares[t.TrialKey] {
 			floor.gpuMemory = max(floor.gpuMemory, share.Memory)
 		}

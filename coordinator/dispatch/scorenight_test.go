@@ -232,7 +232,7 @@ func (n *night) answer(effect Effect) {
 	case Start:
 		n.start(e)
 	case Stop:
-		n.stop(e.Ref, sweeps.Outcome{Class: cmp.Or(e.Class, sweeps.ClassCancelled), ExitCode: -1, Message: e.Message})
+		n.stop(e.Ref, sweeps.Outcome{Class: cmp.Or(e.Class, sweeps.ClassCancelled), Cause: e.Cause, ExitCode: -1, Message: e.Message})
 	case Forget:
 		n.stop(e.Ref, sweeps.Outcome{Class: sweeps.ClassLost, ExitCode: -1})
 	case Propose:

@@ -86,7 +86,7 @@ func TestEveryFieldOfRecords(t *testing.T) {
 	}, cmpopts.IgnoreFields(sweeps.Sweep{}, "TargetReached", "ResumesPromotions", "MetricSource", "CountedLines", "PrintedResults", "Reread", "Yielding", "StoppingTrials", "ContinuedByDefault", "FilesVary", "PackageLists", "ReadRecords", "OutdatedSweeps", "MixAcceptedAt"),
 		cmpopts.IgnoreFields(sweeps.Sweep{}, "Warnings", "GPUFaults", "SetAside", "Reading"), // they are sent as sentences
 		cmpopts.IgnoreFields(sweeps.Sweep{}, "PreparedWorkers", "Recovery", "AwaitsSearchResult", "TrialsWithoutObjective", "EarlierRunTime", "ClosedBySoftLimit", "HadSoftLimit",
-			"AddedByUser", "Cancellation", "ModelWatch", "Commands", "Remeasurements"), // only the coordinator reads them
+			"AddedByUser", "Cancellation", "ModelWatch", "GPUSharing", "Interference", "Commands", "Remeasurements"), // only the coordinator reads them
 		cmpopts.IgnoreFields(sweeps.Code{}, "ManifestDigest", "NoSnapshotReason", "Size", "Dir", "Env", "Host", "EnvTime", "EnvInHome", "Commit", "Dirty", "Seed", "Sources"))
 	everyField(t, func(tr *sweeps.Trial) (sweeps.Trial, error) {
 		tr.State, tr.Outcome.Class = sweeps.TrialFailed, sweeps.ClassExit
@@ -100,7 +100,7 @@ func TestEveryFieldOfRecords(t *testing.T) {
 	}, cmpopts.IgnoreFields(sweeps.Trial{}, "Suggested", "Why", "Origin", "Preemptions", "Silent", "Machines", "FreshAfter", "Pruning", "Trained", "Lineage", "Past", "PreviousUnranked"))
 	everyField(t, func(w *sweeps.WorkerStatus) (sweeps.WorkerStatus, error) {
 		return WorkerFromProto(overTheWire(t, WorkerToProto(*w), &pb.Worker{})), nil
-	}, cmpopts.IgnoreFields(sweeps.Worker{}, "Prefetch", "Burst", "GPUsUnknown", "OwnGPU", "Agent"), cmpopts.IgnoreFields(sweeps.WorkerStatus{}, "RunningByUser", "RunningTrials", "IsCordoned"))
+	}, cmpopts.IgnoreFields(sweeps.Worker{}, "Prefetch", "Burst", "GPUsUnknown", "OwnGPU", "HasDefaultSlots", "Agent"), cmpopts.IgnoreFields(sweeps.WorkerStatus{}, "RunningByUser", "RunningTrials", "IsCordoned"))
 	everyField(t, func(a *sweeps.Artifact) (sweeps.Artifact, error) {
 		return ArtifactFromProto(overTheWire(t, ArtifactToProto(*a), &pb.Artifact{})), nil
 	})

@@ -31,14 +31,16 @@ func footprintToProto(f *sweeps.Footprint) *pb.Footprint {
 	if f == nil {
 		return nil
 	}
-	return &pb.Footprint{GpuMemory: f.GPUMemory, Memory: f.Memory, Cores: f.Cores, Utilization: f.Utilization, ReadBack: ConvertAll(f.ReadBack, validText)}
+	return &pb.Footprint{
+		GpuMemory: f.GPUMemory, Memory: f.Memory, Cores: f.Cores, Utilization: f.Utilization, ReadBack: f.ReadBack, UnwatchedFile: validText(f.UnwatchedFile),
+	}
 }
 
 func footprintFromProto(p *pb.Footprint) *sweeps.Footprint {
 	if p == nil {
 		return nil
 	}
-	return &sweeps.Footprint{GPUMemory: p.GpuMemory, Memory: p.Memory, Cores: p.Cores, Utilization: p.Utilization, ReadBack: p.ReadBack}
+	return &sweeps.Footprint{GPUMemory: p.GpuMemory, Memory: p.Memory, Cores: p.Cores, Utilization: p.Utilization, ReadBack: p.ReadBack, UnwatchedFile: p.UnwatchedFile}
 }
 
 func interferenceToProto(x *sweeps.Interference) *pb.Interference {

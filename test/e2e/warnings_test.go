@@ -85,6 +85,7 @@ notify: [c]
 	injectEveryKind(t, home)
 	notesOfRuns := []sweeps.WarningKind{
 		sweeps.WarnFinalValue, sweeps.WarnCheckout, sweeps.WarnExtraData, sweeps.WarnGPUUnneeded, sweeps.WarnAddedOutputs, sweeps.WarnEditApplied, sweeps.WarnEditIgnored,
+		sweeps.WarnInterference, sweeps.WarnGPUSharing,
 	}
 	withdrawn := []sweeps.WarningKind{sweeps.WarnMixedResults, sweeps.WarnSavedModel} // the latter is only for sweeps without models
 	// ownAmbiguity says that the output shows an ambiguous objective with its candidates instead of the warning.

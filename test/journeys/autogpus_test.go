@@ -70,5 +70,5 @@ retries: 0
 	}
 
 	m.write("project/sweep.yaml", strings.Replace(m.read("project/sweep.yaml"), "max: 13", "max: 1", 1)+"timeout: 1h\n")
-	m.ok(run+" --name timed").WantStderr(t, "each trial has its own GPU, because a time limit ends trials")
+	m.ok(run+" --name timed").WantStderr(t, "each trial has its own GPU, because timeout")
 }

@@ -156,8 +156,15 @@
 // # Stopping a trainer
 //
 // The worker sends SIGTERM to the trainer's process group, and SIGKILL after a grace period (`--grace`, 10 seconds by default).
-// Processes that the trainer leaves behind are terminated as well. On Linux, this includes processes that left the group, if the
-// trainer was stopped, or if it ran for more than a moment and they still hold its output open.
+// Processes that the trainer leaves in its group are terminated as well. On Linux, the worker also finds those that left the group, such as a
+// server in its own session, by `SWATH_REPORT` in their environment. Before the next trial gets the slot, it terminates:
+//
+//   - all of them, if the trainer was stopped or has failed;
+//   - all of them, if it ran for more than a moment, and one still holds its output open;
+//   - otherwise, those that the driver lists on the trial's GPUs. In a container, the driver may list none.
+//
+// A daemon that serves several trials, such as `ray start` or tmux, therefore ends if the trial that started it fails. Start it before the sweep, or
+// without the variable, as in `env -u SWATH_REPORT ray start --head`.
 //
 // When a worker stops a trainer in order to move its trial, the trial resumes elsewhere whatever the exit code, unless the trainer
 // exits with code 0 and has written an `end` of class `ok`.

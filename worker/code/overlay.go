@@ -34,6 +34,8 @@ func InstallHooks(dir string) error {
 // follow its links.
 type Overlay struct {
 	Dir string // has the list of copies and the record; absolute
+	// RecordsFreshReads asks for entries of [OpFreshRead], which cost a call of stat for each file outside the roots too.
+	RecordsFreshReads bool
 }
 
 // OverlaidFile is a file of an [Overlay]. A trial may write it before it reads it, so the copy counts only while the file stays as it is now.
@@ -44,6 +46,9 @@ func (o Overlay) Create(files []OverlaidFile, roots []string) (variable string, 
 	variable = "SWATH_OVERLAY=" + o.Dir
 	for _, root := range roots {
 		variable += "\n" + strings.TrimSuffix(root, string(filepath.Separator)) + string(filepath.Separator)
+	}
+	if o.RecordsFreshReads {
+		variable += "\n*"
 	}
 	var list []byte
 	for _, f := range files {
@@ -62,15 +67,17 @@ func (o Overlay) Create(files []OverlaidFile, roots []string) (variable string, 
 // Operation is what Python has done with a file.
 type Operation string
 
-// The operations. The last three have no file.
+// The operations. The last four name no file.
 const (
-	OpRead  Operation = "read"
-	OpWrite Operation = "write"
-	OpCopy  Operation = "copy"  // or adding it to an archive, which is no use of the content
-	OpNamed Operation = "named" // by a Python function, whose native code may have read it
-	OpGPUs  Operation = "gpus"  // the script has set CUDA_VISIBLE_DEVICES to Path
-	OpStart Operation = "start" // an interpreter has installed the hooks
-	OpGap   Operation = "gap"   // even modules and models may be missing
+	OpRead          Operation = "read"
+	OpWrite         Operation = "write"
+	OpCopy          Operation = "copy"           // or adding it to an archive, which is no use of the content
+	OpNamed         Operation = "named"          // by a Python function, whose native code may have read it
+	OpFreshRead     Operation = "fresh"          // of a file anywhere that is newer than the interpreter
+	OpGPUs          Operation = "gpus"           // the script has set CUDA_VISIBLE_DEVICES to Path
+	OpInheritedGPUs Operation = "inherited-gpus" // an interpreter has started with that variable
+	OpStart         Operation = "start"          // an interpreter has installed the hooks
+	OpGap           Operation = "gap"            // even modules and models may be missing
 )
 
 // FileOpen is an entry of a record.

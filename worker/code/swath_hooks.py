@@ -10,6 +10,7 @@ import builtins
 import io
 import os
 import sys
+import time
 from _frozen_importlib import ModuleSpec  # importlib.machinery has these too, but takes a millisecond to import
 from _frozen_importlib_external import SourceFileLoader
 
@@ -28,6 +29,9 @@ MAX_FILES, MAX_ENTRIES = 2000, 6000
 ALWAYS_RECORDED = (".py", ".pt", ".pth", ".ckpt", ".tar", ".pkl", ".pickle", ".joblib")
 original_open, original_os_open = io.open, os.open
 original_get_code, original_path_stats = SourceFileLoader.get_code, SourceFileLoader.path_stats
+RECORDS_FRESH_READS, MAX_FRESH_READS = "*" in ROOTS, 200
+STARTED = time.time()
+fresh_reads: set[str] = set()
 recorded: set[tuple[object, ...]] = set()
 
 
@@ -46,6 +50,7 @@ def read_copies() -> dict[str, tuple[str, str]]:
 
 COPIES = read_copies()
 NAMES = {os.path.basename(path) for path in COPIES}
+OBSERVES_ALL = bool(NAMES) or RECORDS_FRESH_READS
 
 
 def append_entry(operation: str, path: str = "", copy: str = "", status: os.stat_result | None = None) -> None:
@@ -76,6 +81,15 @@ def record(operation: str, path: str, copy: str = "") -> None:
             append_entry("gap")
 
 
+def record_if_fresh(path: str) -> None:
+    """Record a file that was written after this interpreter started, wherever it is. Native code may have done that."""
+    status = os.stat(path)
+    is_fresh = status.st_mtime >= STARTED and status.st_size > 0 and not path.startswith(("/proc/", "/sys/"))
+    if is_fresh and path not in fresh_reads and len(fresh_reads) < MAX_FRESH_READS:
+        fresh_reads.add(path)
+        append_entry("fresh", os.path.abspath(path))
+
+
 def find_copy(path: str) -> str:
     """Return the copy that stands for a file, or an empty string."""
     if not NAMES or os.path.basename(path) not in NAMES:
@@ -93,6 +107,8 @@ def observe(operation: str, file: Any) -> str:
         path = os.fsdecode(file)
         copy = find_copy(path) if operation in ("read", "copy") else ""
         record("read" if operation == "update" else operation, path, copy)
+        if RECORDS_FRESH_READS and operation == "read":
+            record_if_fresh(path)
     except Exception:  # no error of these hooks may fail a trial
         pass
     return copy
@@ -151,7 +167,7 @@ class Open(Builtin):
             if mode in UPDATE_MODES:
                 observe("update", file)
             observe("write", file)
-        elif len(recorded) < MAX_FILES or NAMES or type(file) is not str or file.endswith(ALWAYS_RECORDED):
+        elif len(recorded) < MAX_FILES or OBSERVES_ALL or type(file) is not str or file.endswith(ALWAYS_RECORDED):
             caller = sys._getframe().f_back
             copy = observe("copy" if caller and is_copying(caller) else "read", file)
             if copy and not args[5:]:  # the pathlib of Python 3.9 passes an opener of its own
@@ -266,6 +282,8 @@ def install() -> None:
     if copy and (not os.path.exists(script) or read_bytes(script) != read_bytes(copy)):
         hook: Any = MainScript
         sys.path_hooks.insert(0, hook)
+    if os.environ.get("CUDA_VISIBLE_DEVICES"):
+        append_entry("inherited-gpus", os.environ["CUDA_VISIBLE_DEVICES"])
     append_entry("start")  # last, because a full disk must not keep the copies from being used
 
 

@@ -14,29 +14,24 @@ var (
 	traceback = lazyregexp.New(`Traceback \(most recent call last\)|\n\s+at \S`)
 )
 
-// contentionWords are in all lines that FindContentionErrors returns. They are much faster to find than the patterns.
-var contentionWords = []string{"already in use", "eaddrinuse", "each socket", "memory", "oom", "resource_exhausted", "alloc"}
+// Each line that FindContentionErrors returns has one of these words, which are much faster to find than the patterns.
+var (
+	bindWords   = []string{"lready in use", "EADDRINUSE", "each socket"}
+	memoryWords = []string{"ut of memory", "ut of ", "ut Of ", "UT OF ", "OutOfMemory", "OUT_OF_MEMORY", "OOM", "RESOURCE_EXHAUSTED", "_ALLOC", "MemoryAllocation"}
+)
 
 // FindContentionErrors returns the first few kinds of lines by which an attempt has logged a port in use, or a GPU without memory.
-func FindContentionErrors(attemptDir string) (bindErrors, memoryErrors []string) {
-	const chunkSize, overlap, maxKinds = 1 << 20, 16 << 10, 4
-	add := func(list []string, line []byte) []string {
-		text := oneLine(string(line))
-		isKnown := slices.ContainsFunc(list, func(other string) bool { return sweeps.ErrorKind(other) == sweeps.ErrorKind(text) })
-		if isKnown || len(list) == maxKinds {
-			return list
-		}
-		return append(list, text)
-	}
+func FindContentionErrors(attemptDir string, hasGPU bool) (bindErrors, memoryErrors []string) {
+	const chunkSize, overlap = 1 << 20, 16 << 10
+	isMemoryError := func(line string) bool { return isOutOfMemory(line, false) && IsGPUMemoryError(line) }
 	for _, stream := range []Stream{Stderr, Stdout} {
 		for offset := int64(0); ; offset += chunkSize {
 			text, _ := ReadLog(attemptDir, stream, offset, chunkSize+overlap) // the reporter warns of a log that cannot be read
-			for _, line := range linesWithContentionWords(text) {
-				if bindError().Match(line) && traceback().Match(text) {
-					bindErrors = add(bindErrors, line)
-				} else if IsGPUMemoryError(string(line)) && isOutOfMemory(string(line), false) {
-					memoryErrors = add(memoryErrors, line)
-				}
+			if lines := linesWith(text, bindWords); lines != nil && traceback().Match(text) {
+				bindErrors = appendNewKinds(bindErrors, lines, bindError().MatchString)
+			}
+			if hasGPU {
+				memoryErrors = appendNewKinds(memoryErrors, linesWith(text, memoryWords), isMemoryError)
 			}
 			if len(text) <= chunkSize {
 				break
@@ -46,12 +41,34 @@ func FindContentionErrors(attemptDir string) (bindErrors, memoryErrors []string)
 	return bindErrors, memoryErrors
 }
 
-func linesWithContentionWords(text []byte) (lines [][]byte) {
-	for line := range bytes.FieldsFuncSeq(text, func(r rune) bool { return r == '\n' || r == '\r' }) {
-		lower := bytes.ToLower(line)
-		if slices.ContainsFunc(contentionWords, func(word string) bool { return bytes.Contains(lower, []byte(word)) }) {
-			lines = append(lines, line)
+// linesWith returns the first lines with each of some words.
+func linesWith(text []byte, words []string) (lines []string) {
+	const maxLinesPerWord, maxLength = 200, 1000
+	for _, word := range words {
+		rest := text
+		for range maxLinesPerWord {
+			i := bytes.Index(rest, []byte(word))
+			if i < 0 {
+				break
+			}
+			start := bytes.LastIndexAny(rest[:i], "\r\n") + 1
+			end := len(rest)
+			if length := bytes.IndexAny(rest[i:], "\r\n"); length >= 0 {
+				end = i + length
+			}
+			lines, rest = append(lines, string(rest[max(start, i-maxLength):min(end, i+maxLength)])), rest[end:]
 		}
 	}
 	return lines
+}
+
+func appendNewKinds(list, lines []string, isError func(string) bool) []string {
+	const maxKinds = 4
+	for _, line := range lines {
+		isSameKind := func(other string) bool { return sweeps.ErrorKind(other) == sweeps.ErrorKind(oneLine(line)) }
+		if len(list) < maxKinds && isError(line) && !slices.ContainsFunc(list, isSameKind) {
+			list = append(list, oneLine(line))
+		}
+	}
+	return list
 }

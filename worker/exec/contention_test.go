@@ -28,7 +28,7 @@ func TestFindContentionErrors(t *testing.T) {
 		if err := os.WriteFile(logFile(dir, Stderr), []byte(c.log), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		if binds, memory := FindContentionErrors(dir); len(binds) != c.binds || len(memory) != c.memory {
+		if binds, memory := FindContentionErrors(dir, true); len(binds) != c.binds || len(memory) != c.memory {
 			t.Errorf("%s: found %q and %q", name, binds, memory)
 		}
 	}
