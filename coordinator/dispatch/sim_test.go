@@ -303,6 +303,7 @@ func (s *sim) submit(id sweeps.SweepID) {
 	if len(large) > 1 && s.rng.IntN(3) == 0 {
 		pol.Resources.Machines = 2 + s.rng.IntN(len(large)-1)
 	}
+	pol.Resources.AutoGPU = pol.Resources.GPUs == 1 && pol.Resources.Machines == 0
 	p.chain, p.stride = 1, 1
 	if s.rng.IntN(2) == 0 {
 		p.chain, p.stride = 2+s.rng.Int64N(3), 1+s.rng.Int64N(12)
@@ -320,6 +321,9 @@ func (s *sim) submit(id sweeps.SweepID) {
 	s.plans[id] = p
 	sub := Submit{Sweep: &sweeps.Sweep{ID: id, Name: "name-" + string(id), Reuse: !pol.Chained && !pol.Searches && s.rng.IntN(3) == 0, By: s.users[s.rng.IntN(len(s.users))]}, Plan: p, Policy: pol}
 	s.subs[id] = sub
+	if pol.Resources.AutoGPU { // the workers measure nothing
+		sub.Sweep.GPUSharing = []sweeps.GPUSharing{{Kind: "GPU", Trials: 3, Gain: 2, Largest: sweeps.Footprint{GPUMemory: 1}}}
+	}
 	s.post(nil, sub)
 }
 

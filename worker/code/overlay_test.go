@@ -22,7 +22,7 @@ func runWithOverlay(t *testing.T, files map[string]string, hasRecordDir bool) (o
 			t.Fatal(err)
 		}
 	}
-	hooks, overlay := t.TempDir(), Overlay{Dir: t.TempDir()}
+	hooks, overlay := t.TempDir(), Overlay{Dir: t.TempDir(), RecordsFreshReads: strings.Contains(files["train.py"], "fresh")}
 	if !hasRecordDir {
 		overlay.Dir = filepath.Join(overlay.Dir, "missing")
 	}
@@ -31,7 +31,7 @@ func runWithOverlay(t *testing.T, files map[string]string, hasRecordDir bool) (o
 		t.Fatal("cannot create the overlay", err)
 	}
 	cmd := exec.CommandContext(t.Context(), python, "train.py")
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), variable, "PYTHONDONTWRITEBYTECODE=1", "PYTHONPATH="+hooks+string(os.PathListSeparator)+dir)
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), variable, "PYTHONDONTWRITEBYTECODE=1", "CUDA_VISIBLE_DEVICES=", "PYTHONPATH="+hooks+string(os.PathListSeparator)+dir)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)
@@ -54,6 +54,22 @@ os.replace("c.tmp", "c.csv")
 open(os.__file__).close()
 `}, true)
 	if want := "read train.py, start, read net.py, read a.csv, copy b.csv, write c.tmp, write c.csv"; record != want {
+		t.Errorf("the record is %q, want %q", record, want)
+	}
+}
+
+func TestPythonRecordsFreshReadsAndItsChoiceOfGPUs(t *testing.T) {
+	t.Parallel()
+	outside := filepath.Join(t.TempDir(), "best.pt")
+	_, record := runWithOverlay(t, map[string]string{"train.py": fmt.Sprintf(`
+import os, time
+os.environ["CUDA_VISIBLE_DEVICES"] = "1"
+fresh = %q
+with open(fresh, "w") as file: file.write("1")
+os.utime(fresh, (time.time(), time.time()))  # the kernel's clock for files may lag
+for path in fresh, os.__file__, os.devnull: open(path).close()
+`, outside)}, true)
+	if want := "read train.py, start, gpus 1, fresh " + outside; record != want {
 		t.Errorf("the record is %q, want %q", record, want)
 	}
 }
