@@ -55,7 +55,7 @@ var causes = map[Cause]struct {
 	CauseTooLong:     {[]Class{ClassPreempted}, RetryNever, "it used two whole jobs without progress: "},
 	CauseOvertrained: {[]Class{ClassOK, ClassStopped}, RetryNever, "got its checkpoint, and then seemed to train for the full length again"},
 
-	CauseInterference: {[]Class{ClassExit, ClassSignal, ClassOOM}, RetryFree, "got another attempt alone, because it logged this beside other trials: "},
+	CauseInterference: {[]Class{ClassExit, ClassSignal, ClassOOM, ClassTimeout}, RetryFree, "got another attempt alone, because it logged this beside other trials: "},
 }
 
 // Message returns the words that an outcome's message or hint has for the cause.

@@ -30,7 +30,7 @@ type Footprint struct {
 	Cores       float64 `json:"cores,omitempty"`       // the mean
 	Utilization float64 `json:"utilization,omitempty"` // the mean of its GPU, in percent
 	// ReadBack has some models that it saved and then loaded, and that swath would repair a collision of. UnwatchedFile is any other file that
-	// it has used in that way.
+	// it has used in that way. If its reads are not recorded, ReadBack has all that it wrote.
 	ReadBack      []string `json:"read_back,omitempty"`
 	UnwatchedFile string   `json:"unwatched_file,omitempty"`
 }
@@ -91,7 +91,7 @@ func (s GPUSharing) capacity(room GPURoom) (trials int, reason string) {
 	case s.Trials == 0:
 		room.LimitTo(1, "the first trial runs alone to its end, to show how much it needs")
 	case s.SharedFile != "":
-		room.LimitTo(1, fmt.Sprintf("a trial writes %s and reads it back; hint: list that file under `outputs`, or save it in `$SWATH_CHECKPOINT_DIR`", s.SharedFile))
+		room.LimitTo(1, fmt.Sprintf("a trial writes %s and may read it back; hint: list that file under `outputs`, or save it in `$SWATH_CHECKPOINT_DIR`", s.SharedFile))
 	case s.FullRuns == 1 && (s.Largest.ReadBack != nil || s.Largest.UnwatchedFile != ""):
 		room.LimitTo(1, "the next trial must show whether it also reads back a file of its own")
 	case s.Largest.GPUMemory == 0:

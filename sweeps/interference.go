@@ -17,7 +17,7 @@ type Interference struct {
 
 // InterferenceRecord is what a sweep has learned from such reports. Its slices are immutable.
 type InterferenceRecord struct {
-	// HarmlessErrors are the kinds of the lines that need no neighbor, or that have changed no score.
+	// HarmlessErrors are the kinds of the lines that a trial has logged without a neighbor.
 	HarmlessErrors []string `json:"harmless_errors,omitempty"`
 	// HasCleanTrial says that a trial has run to its end without a line about GPU memory. Such a line is then no routine notice, even if a
 	// large trial logs it alone too.

@@ -2,12 +2,15 @@ package worker
 
 import (
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
+	"swath/internal/lazyregexp"
 	"swath/sweeps"
 	"swath/worker/code"
 	"swath/worker/gpu"
+	"swath/worker/sharedfiles"
 	"swath/worker/usage"
 )
 
@@ -69,23 +72,36 @@ func (at *attempt) footprint(out sweeps.Outcome) *sweeps.Footprint {
 		Cores: load.cpuTime.Seconds() / load.age.Seconds(), Utilization: 100 * load.gpuTime.Seconds() / load.age.Seconds(),
 	}
 	if out.ModelUse != nil {
-		const maxListed = 20
-		f.ReadBack = out.ModelUse.ReadBack[:min(len(out.ModelUse.ReadBack), maxListed)]
+		f.ReadBack = slices.Clone(out.ModelUse.ReadBack)
 	}
-	f.UnwatchedFile = at.findUnwatchedFile(out.ModelUse)
+	if at.task.SavedFunctionDir() == "" && at.readOpens().IsComplete() {
+		f.UnwatchedFile = at.findUnwatchedFile(out.ModelUse)
+	} else { // nothing shows which of its files it has read
+		f.ReadBack = append(f.ReadBack, slices.DeleteFunc(at.fileWatch.SavedNames(), cannotAffectResult)...)
+	}
+	const maxListed = 50
+	f.ReadBack = f.ReadBack[:min(len(f.ReadBack), maxListed)]
 	return f
 }
 
 // findUnwatchedFile returns a file that the attempt's Python has read after it was written during the attempt, unless the rule for models covers it.
 func (at *attempt) findUnwatchedFile(models *sweeps.ModelUse) string {
-	if at.opens == nil {
-		return ""
-	}
 	for _, name := range at.opens.freshReads { // the record has ended
 		isWatched := models != nil && slices.Contains(slices.Concat(models.ReadBack, models.Loaded), name)
-		if !isWatched && code.MayBeInput(name) {
+		if !isWatched && !cannotAffectResult(name) {
 			return name
 		}
 	}
 	return ""
+}
+
+// runTable matches a logger's table in the numbered directory of one run, which it reads again to add a column.
+var runTable = lazyregexp.New(`(?:^|/)version_\d+/[^/]+\.csv$`)
+
+// cannotAffectResult reports whether a file is a log, or a cache of other things than a model. A hidden directory of the project may have anything.
+func cannotAffectResult(name string) bool {
+	if !strings.HasPrefix(name, "..") {
+		name = strings.TrimPrefix(name, ".")
+	}
+	return runTable().MatchString(name) || (!code.MayBeInput(name) && !sharedfiles.MayBeModel(name))
 }

@@ -43,10 +43,12 @@ func (at *attempt) chosenGPUs() (value string) {
 	inSource := func() string {
 		return command.FindGPUSelection(at.task.Command, at.agent.provenances.programIn(at, run.Dir).Sources()).Value
 	}
-	if !at.readOpens().IsComplete() {
+	switch { // the record has ended
+	case !at.readOpens().IsComplete():
 		value = inSource()
-	} else if value = at.opens.gpus; value == "" { // the record has ended
-		// A wrapper may have set the variable, perhaps to the number that was assigned anyway.
+	case at.opens.gpus != "":
+		value = at.opens.gpus
+	default: // a wrapper may have set the variable, perhaps to the number that was assigned anyway
 		inherited := at.opens.inheritedGPUs
 		if !slices.Contains(at.agent.gpus.set.Env(at.start.GPUs), "CUDA_VISIBLE_DEVICES="+inherited) || inherited == inSource() {
 			value = inherited

@@ -40,6 +40,7 @@ type sharer struct {
 	// fewest and most bound that number after each Assign.
 	fewest, most int
 	hasSeenEnd   bool // of a neighbor
+	beganAlone   bool // as this dispatcher has seen
 }
 
 func (sw *sweep) sharerOf(t *sweeps.Trial) *sharer {

@@ -50,7 +50,7 @@ func TestWhatLimitsSharing(t *testing.T) {
 		"files of their own": {
 			footprint(func(a *gpuAttempt, f *sweeps.Footprint) { f.ReadBack, f.Cores = []string{string(a.ID)}, 12 }), 2, "cores",
 		},
-		"files that no rule watches": {footprint(func(a *gpuAttempt, f *sweeps.Footprint) { f.UnwatchedFile = string(a.ID) }), 1, "reads it back"},
+		"files that no rule watches": {footprint(func(a *gpuAttempt, f *sweeps.Footprint) { f.UnwatchedFile = string(a.ID) }), 1, "read it back"},
 		"a cache": {
 			footprint(func(a *gpuAttempt, f *sweeps.Footprint) {
 				f.UnwatchedFile, f.Cores = map[int64]string{0: "features.npy"}[a.Ref.Index], 12
@@ -217,22 +217,39 @@ func TestTimedTrialsRunOneToAWorker(t *testing.T) {
 	}
 }
 
-func TestTrialsThatNeedOnePort(t *testing.T) {
+func TestTrialsThatNeedOnePortDoNotAllRunTwice(t *testing.T) {
 	t.Parallel()
-	for _, changesScore := range []bool{true, false} {
-		m, attempts := newGPUMachine(t, smallModel, 0, 4, sweeps.Quota{}), 0
-		m.alter = func(a *gpuAttempt, out *sweeps.Outcome) {
-			attempts++
-			if a.hadCompany && a.Ref.Index%4 > 0 {
-				out.Interference = &sweeps.Interference{HadNeighbor: true, BindErrors: []string{"OSError: Address already in use"}}
-				a.score = map[bool]float64{true: 1}[changesScore]
-			}
+	m, attempts := newGPUMachine(t, smallModel, 0, 4, sweeps.Quota{}), 0
+	m.alter = func(a *gpuAttempt, out *sweeps.Outcome) {
+		attempts++
+		if a.hadCompany && a.Ref.Index%4 > 0 {
+			out.Interference = &sweeps.Interference{HadNeighbor: true, BindErrors: []string{"OSError: Address already in use"}}
 		}
-		m.submit(scoredSweep, 10, Policy{})
-		m.run()
-		if why := m.record(0).WhyOnePerMachine(); attempts > 13 || (why != "") != changesScore {
-			t.Errorf("changesScore %t: 10 trials took %d attempts; %q", changesScore, attempts, why)
+	}
+	m.submit(scoredSweep, 10, Policy{})
+	m.run()
+	if why := m.record(0).WhyOnePerMachine(); attempts > 13 || why == "" {
+		t.Errorf("10 trials took %d attempts; %q", attempts, why)
+	}
+}
+
+func TestARestartDoesNotForgetANeighbor(t *testing.T) {
+	t.Parallel()
+	m, hasRestarted := newGPUMachine(t, gpuWorkload{saturation: 4, epochs: 1}, 0, 1, sweeps.Quota{}), false
+	m.observe = func() {
+		if m.record(0).Finished == 2 && !hasRestarted {
+			hasRestarted = true
+			m.restart()
 		}
+	}
+	m.alter = func(a *gpuAttempt, out *sweeps.Outcome) {
+		if hasRestarted && a.Ref.Attempt == 1 {
+			out.Interference = &sweeps.Interference{HadNeighbor: a.hadCompany, MemoryErrors: []string{"CUDA out of memory"}}
+		}
+	}
+	m.submit(scoredSweep, 3, Policy{Resources: autoGPU})
+	if m.run(); !m.record(0).Warnings.Has(sweeps.WarnInterference) {
+		t.Error("the last trial was not repeated")
 	}
 }
 

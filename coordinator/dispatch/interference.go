@@ -11,7 +11,7 @@ import (
 
 // judgeInterference returns the outcome of an attempt that a neighbor may have spoiled. Its trial then runs again, free of charge, and without
 // that neighbor: on a whole GPU, or on an empty worker.
-func (s *State) judgeInterference(sw *sweep, w *worker, t *sweeps.Trial, out sweeps.Outcome, metrics map[string]sweeps.Summary) sweeps.Outcome {
+func (s *State) judgeInterference(sw *sweep, w *worker, t *sweeps.Trial, out sweeps.Outcome) sweeps.Outcome {
 	seen, record := *cmp.Or(out.Interference, &sweeps.Interference{}), &sw.Interference
 	out.Interference = nil
 	if len(t.Machines) > 0 || sw.isStopRequested(t) {
@@ -26,7 +26,13 @@ func (s *State) judgeInterference(sw *sweep, w *worker, t *sweeps.Trial, out swe
 	sharedGPU := hadNeighbor && sw.mayHaveSharedGPU(w, t)
 	mayShareChosenGPU := hadNeighbor && seen.ChosenGPUs != ""
 	if out.OK() {
-		sw.learnHarmlessLines(t, seen, !hadNeighbor, !sharedGPU && !mayShareChosenGPU, metrics)
+		record.HasCleanTrial = record.HasCleanTrial || len(seen.MemoryErrors) == 0
+		if !hadNeighbor {
+			record.AddHarmless(seen.BindErrors)
+		}
+		if !sharedGPU && !mayShareChosenGPU {
+			record.AddHarmless(seen.MemoryErrors)
+		}
 	}
 
 	bindError, memoryError := record.FirstSuspect(seen.BindErrors), record.FirstMemorySuspect(seen.MemoryErrors)
@@ -38,7 +44,7 @@ func (s *State) judgeInterference(sw *sweep, w *worker, t *sweeps.Trial, out swe
 	case mayShareChosenGPU && (memoryError != "" || out.Class == sweeps.ClassOOM):
 		t.Alone = true
 	case sharedGPU && memoryError != "" && out.Class != sweeps.ClassOOM: // giveMoreMemory sees to that class
-		t.Alone = !s.giveWholeGPU(sw, t)
+		t.Alone = out.Class == sweeps.ClassPreempted || !s.giveWholeGPU(sw, t) // a restart may follow, and only Alone is stored
 	default:
 		return out
 	}
@@ -52,7 +58,7 @@ func (s *State) judgeInterference(sw *sweep, w *worker, t *sweeps.Trial, out swe
 	if out.Class.FinishesTrial() || out.Class == sweeps.ClassDiverged {
 		out.Class, out.Message = class, line
 	}
-	if out.IsCrash() || out.Class == sweeps.ClassOOM {
+	if out.Class.UsesRetry() && out.Class.Retryable() {
 		out.Cause = sweeps.CauseInterference
 	}
 	warning := sweeps.Warning{Kind: sweeps.WarnInterference, Problem: sweeps.CauseInterference.Message() + cmp.Or(line, out.Message)}
@@ -63,29 +69,10 @@ func (s *State) judgeInterference(sw *sweep, w *worker, t *sweeps.Trial, out swe
 	return out
 }
 
-// learnHarmlessLines learns from a successful attempt, which may have had its worker or its GPUs to itself.
-func (sw *sweep) learnHarmlessLines(t *sweeps.Trial, seen sweeps.Interference, hadOwnWorker, hadOwnGPUs bool, metrics map[string]sweeps.Summary) {
-	record := &sw.Interference
-	record.HasCleanTrial = record.HasCleanTrial || len(seen.MemoryErrors) == 0
-	if hadOwnWorker {
-		record.AddHarmless(seen.BindErrors)
-	}
-	if hadOwnGPUs {
-		record.AddHarmless(seen.MemoryErrors)
-	}
-	// The port of an optional dashboard is free in the repeat, so only the score shows that it does not matter.
-	if n := len(t.Past); n > 0 && t.Past[n-1].Outcome.Has(sweeps.CauseInterference) && t.Past[n-1].Outcome.ExitCode == 0 {
-		before, now := t.Metrics[sw.policy.Objective], metrics[sw.policy.Objective]
-		if t.Past[n-1].Outcome.Class == sweeps.ClassExit && now.Count > 0 && before.Count == now.Count && before.Last == now.Last {
-			record.AddHarmless([]string{t.Past[n-1].Outcome.Message})
-		}
-	}
-}
-
 // mayHaveSharedGPU reports whether another trial may have had a part of a running trial's GPU.
 func (sw *sweep) mayHaveSharedGPU(w *worker, t *sweeps.Trial) bool {
 	if w.sharedGPUOf(t) != nil {
-		return sw.sharerOf(t).most > 1
+		return sw.sharerOf(t).most > 1 || !sw.sharerOf(t).beganAlone
 	}
 	return slices.ContainsFunc(w.gpuShares[t.TrialKey], func(s sweeps.GPUShare) bool { return s.Part < sweeps.WholeGPU })
 }

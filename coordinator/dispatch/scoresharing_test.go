@@ -56,7 +56,6 @@ type gpuAttempt struct {
 	age, epoch int
 	progress   float64 // in the epoch
 	hadCompany bool
-	score      float64
 }
 
 func (a *gpuAttempt) memory() float64 {
@@ -231,7 +230,7 @@ func (m *gpuMachine) exit(a *gpuAttempt, out sweeps.Outcome) {
 	if m.alter != nil {
 		m.alter(a, &out)
 	}
-	metrics := map[string]sweeps.Summary{"loss": {Count: int64(a.epoch + 1), Last: a.score}}
+	metrics := map[string]sweeps.Summary{"loss": {Count: int64(a.epoch + 1)}}
 	m.step(AttemptExited{Worker: a.Worker, Ref: a.Ref, Outcome: out, Ran: time.Duration(a.age) * time.Second, Metrics: metrics})
 }
 

@@ -32,7 +32,7 @@ func footprintToProto(f *sweeps.Footprint) *pb.Footprint {
 		return nil
 	}
 	return &pb.Footprint{
-		GpuMemory: f.GPUMemory, Memory: f.Memory, Cores: f.Cores, Utilization: f.Utilization, ReadBack: f.ReadBack, UnwatchedFile: validText(f.UnwatchedFile),
+		GpuMemory: f.GPUMemory, Memory: f.Memory, Cores: f.Cores, Utilization: f.Utilization, ReadBack: ConvertAll(f.ReadBack, validText), UnwatchedFile: validText(f.UnwatchedFile),
 	}
 }
 

@@ -48,7 +48,7 @@ func (o Overlay) Create(files []OverlaidFile, roots []string) (variable string, 
 		variable += "\n" + strings.TrimSuffix(root, string(filepath.Separator)) + string(filepath.Separator)
 	}
 	if o.RecordsFreshReads {
-		variable += "\n*"
+		variable += fmt.Sprint("\n*", time.Now().UnixNano())
 	}
 	var list []byte
 	for _, f := range files {
@@ -73,7 +73,7 @@ const (
 	OpWrite         Operation = "write"
 	OpCopy          Operation = "copy"           // or adding it to an archive, which is no use of the content
 	OpNamed         Operation = "named"          // by a Python function, whose native code may have read it
-	OpFreshRead     Operation = "fresh"          // of a file anywhere that is newer than the interpreter
+	OpFreshRead     Operation = "fresh"          // of a file anywhere that is newer than the overlay
 	OpGPUs          Operation = "gpus"           // the script has set CUDA_VISIBLE_DEVICES to Path
 	OpInheritedGPUs Operation = "inherited-gpus" // an interpreter has started with that variable
 	OpStart         Operation = "start"          // an interpreter has installed the hooks

@@ -10,7 +10,6 @@ import builtins
 import io
 import os
 import sys
-import time
 from _frozen_importlib import ModuleSpec  # importlib.machinery has these too, but takes a millisecond to import
 from _frozen_importlib_external import SourceFileLoader
 
@@ -29,8 +28,8 @@ MAX_FILES, MAX_ENTRIES = 2000, 6000
 ALWAYS_RECORDED = (".py", ".pt", ".pth", ".ckpt", ".tar", ".pkl", ".pickle", ".joblib")
 original_open, original_os_open = io.open, os.open
 original_get_code, original_path_stats = SourceFileLoader.get_code, SourceFileLoader.path_stats
-RECORDS_FRESH_READS, MAX_FRESH_READS = "*" in ROOTS, 200
-STARTED = time.time()
+RECORDS_FRESH_READS, MAX_FRESH_READS = bool(ROOTS) and ROOTS[-1].startswith("*"), 200
+STARTED = int(ROOTS[-1][1:]) if RECORDS_FRESH_READS else 0
 fresh_reads: set[str] = set()
 recorded: set[tuple[object, ...]] = set()
 
@@ -82,9 +81,9 @@ def record(operation: str, path: str, copy: str = "") -> None:
 
 
 def record_if_fresh(path: str) -> None:
-    """Record a file that was written after this interpreter started, wherever it is. Native code may have done that."""
+    """Record a file that was written after the attempt started, wherever it is. Native code may have done that."""
     status = os.stat(path)
-    is_fresh = status.st_mtime >= STARTED and status.st_size > 0 and not path.startswith(("/proc/", "/sys/"))
+    is_fresh = status.st_mtime_ns >= STARTED and status.st_size > 0 and not path.startswith(("/proc/", "/sys/"))
     if is_fresh and path not in fresh_reads and len(fresh_reads) < MAX_FRESH_READS:
         fresh_reads.add(path)
         append_entry("fresh", os.path.abspath(path))

@@ -17,7 +17,10 @@ var (
 // Each line that FindContentionErrors returns has one of these words, which are much faster to find than the patterns.
 var (
 	bindWords   = []string{"lready in use", "EADDRINUSE", "each socket"}
-	memoryWords = []string{"ut of memory", "ut of ", "ut Of ", "UT OF ", "OutOfMemory", "OUT_OF_MEMORY", "OOM", "RESOURCE_EXHAUSTED", "_ALLOC", "MemoryAllocation"}
+	memoryWords = []string{
+		"ut of memory", "ut of ", "ut Of ", "UT OF ", "OutOfMemory", "OUT_OF_MEMORY", "OOM", "RESOURCE_EXHAUSTED", "ResourceExhausted", "_ALLOC", "MemoryAllocation",
+		"CUDACachingAllocator", "desired GPU memory", "allocate ", "not enough memory", "Dst tensor",
+	}
 )
 
 // FindContentionErrors returns the first few kinds of lines by which an attempt has logged a port in use, or a GPU without memory.

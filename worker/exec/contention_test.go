@@ -21,8 +21,10 @@ func TestFindContentionErrors(t *testing.T) {
 		"another port is used": {"OSError: Address already in use; trying 8001\n", 0, 0},
 		"a smaller batch":      {"CUDA out of memory, so the batch is 32\nCUDA out of memory, so the batch is 16\n", 0, 1},
 		"amid progress bars":   {bars + "\ntorch.OutOfMemoryError: CUDA out of memory.\n" + bars, 0, 1},
-		"main memory":          {"MemoryError\n", 0, 0},
-		"a report of usage":    {"GPU memory allocated: 2.1 GiB, zoom=2\n", 0, 0},
+		"other libraries": {"CUDA: failed to allocate memory\nDst tensor is not initialized\nFree memory is less than desired GPU memory utilization\n" +
+			"NVML_SUCCESS == r INTERNAL ASSERT FAILED at CUDACachingAllocator.cpp\n", 0, 4},
+		"main memory":       {"MemoryError\n", 0, 0},
+		"a report of usage": {"GPU memory allocated: 2.1 GiB, zoom=2\n", 0, 0},
 	} {
 		dir := t.TempDir()
 		if err := os.WriteFile(logFile(dir, Stderr), []byte(c.log), 0o644); err != nil {

@@ -35,6 +35,19 @@ func (t *Trial) HasSaved(entries sweeps.Outputs) bool {
 	return w.hasModel(func(path string, _ *file) bool { return t.saves[path] != nil && entries.Covers(w.relativePath(path)) })
 }
 
+// SavedNames returns the files that were written while the trial ran, relative to the working directory.
+func (t *Trial) SavedNames() (names []string) {
+	if t == nil {
+		return nil
+	}
+	t.watcher.mu.Lock()
+	defer t.watcher.mu.Unlock()
+	for _, path := range slices.Sorted(maps.Keys(t.saves)) {
+		names = append(names, t.watcher.relativePath(path))
+	}
+	return names
+}
+
 // EndedAttempts counts the attempts that have ended.
 func (w *Watcher) EndedAttempts() int {
 	w.mu.Lock()
