@@ -65,7 +65,7 @@ retries: 0
 			t.Errorf("got %+v", row)
 		}
 	}
-	if best := m.winner(); peak < 2 || peak > 4 || best.Index != 13 {
+	if best := m.winner(); peak < 2 || peak > 4 || best.Params["x"] != 13.0 {
 		t.Errorf("at most %v trials shared the GPU, want 2 to 4; the winner is %+v", peak, best)
 	}
 
