@@ -8,6 +8,7 @@ from __future__ import annotations
 import argparse
 import json
 import time
+from collections.abc import Callable
 
 import torch
 from torch import nn
@@ -80,7 +81,7 @@ def perceptron() -> nn.Module:
     return nn.Sequential(nn.Flatten(), *hidden, nn.Linear(512, CLASSES))
 
 
-NETWORKS = {
+NETWORKS: dict[str, Callable[[], nn.Module]] = {
     "mlp": perceptron,
     "resnet18": lambda: resnet((2, 2, 2, 2), is_bottleneck=False),
     "vit": VisionTransformer,
