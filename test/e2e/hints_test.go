@@ -320,6 +320,7 @@ var notProvoked = map[string]string{
 	"--seeds 5 --seed-name NAME":          "only API clients get it; TestAllClientsGetTheSameTrials follows it",
 	"start your own with":                 "needs a second account",
 	"its owner can enable authentication": "needs a second account",
+	"to choose which GPUs swath uses":     "needs a GPU, and names only a flag",
 	"if the script needs no GPU":          "needs a GPU that another process uses",
 	"on that host to check its GPUs":      "needs a GPU whose driver fails",
 	"or train with device: cpu":           "needs a GPU that computes wrongly",
