@@ -129,6 +129,9 @@ func (s *sim) occupied() map[sweeps.SweepID]int {
 		for _, t := range sw.running {
 			slots[id] += slotCost(sw.requestedResources(t))
 		}
+		for _, g := range s.state.sharedGPUs(sw) { // each counts once
+			slots[id] -= len(g.trials) - 1
+		}
 	}
 	return slots
 }
