@@ -150,7 +150,7 @@ func (c *Coordinator) auditEntryForEvent(state *dispatch.State, ev dispatch.Even
 func describeEdit(before, after []byte) string {
 	var parts []string
 	for _, d := range spec.Differences(before, after) {
-		switch {
+		switch d = d.ForOthers(); {
 		case d.OldValue == "":
 			parts = append(parts, fmt.Sprintf("%s: %s", d.Key, d.NewValue))
 		case d.NewValue == "":

@@ -36,8 +36,7 @@ type Extras struct {
 }
 
 // AllColumns is like [Coordinator.Columns], without secrets, and with all unlisted metrics unless the sweep is large.
-func (c *Coordinator) AllColumns(sw *sweeps.Sweep) ([]*columns.Batch, error) {
-	secrets := c.SecretsOf(sw)
+func (c *Coordinator) AllColumns(sw *sweeps.Sweep, secrets command.Secrets) ([]*columns.Batch, error) {
 	if sw.DispatchedTrials <= maxTrialsWithUnlisted {
 		if list, err := c.ColumnsWithExtras(sw, Extras{AllMetrics: true, Secrets: secrets, settings: true}); list != nil || err != nil {
 			return list, err
@@ -82,6 +81,7 @@ func (c *Coordinator) TrialsWithExtras(sw *sweeps.Sweep, extras Extras, fn func(
 	isWanted := func(name string) bool {
 		return (extras.AllMetrics && catalog.Kind(name).IsMeasured()) || mentionsName(extras.NamedIn, name)
 	}
+	inParams := extras.Secrets.For(command.InResults)
 	var failed error
 	err = c.Trials(string(sw.ID), func(t *sweeps.Trial) bool {
 		with, metricsErr := withUnlistedMetrics(v, t, isWanted)
@@ -94,7 +94,7 @@ func (c *Coordinator) TrialsWithExtras(sw *sweeps.Sweep, extras Extras, fn func(
 			maps.Copy(params, t.Params)
 			with.Params = params
 		}
-		with.Params, with.Outcome.Message = extras.Secrets.HideInParams(with.Params), extras.Secrets.Hide(t.Outcome.Message)
+		with.Params, with.Outcome.Message = inParams.HideInParams(with.Params), extras.Secrets.Hide(t.Outcome.Message)
 		return fn(with, len(with.Metrics) > len(t.Metrics) || len(params) > 0)
 	})
 	return cmp.Or(failed, err)

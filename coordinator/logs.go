@@ -117,7 +117,7 @@ func (c *Coordinator) openLog(ctx context.Context, t *sweeps.Trial, attempt, mac
 		return nil, err
 	}
 	return &logReader{
-		c: c, trial: t.ID, ref: ref, machine: machine, secrets: secrets.WithDoubtful(),
+		c: c, trial: t.ID, ref: ref, machine: machine, secrets: secrets,
 		offsets: map[string]int64{}, heldBack: map[string][]byte{},
 	}, nil
 }
@@ -135,7 +135,7 @@ func (r *logReader) readNew(fn func(attempt int, stream string, data []byte) boo
 			r.offsets[stream] += int64(len(data))
 			isAtEnd = len(data) == 0
 			if isAtEnd && r.hasEnded {
-				data = r.heldBack[stream]
+				data = []byte(r.secrets.Hide(string(r.heldBack[stream])))
 			} else {
 				data, r.heldBack[stream] = r.secrets.HideInStream(append(r.heldBack[stream], data...))
 			}

@@ -16,6 +16,7 @@ type user struct {
 	role           sweeps.Role
 	wantsToConfirm bool // before another user's sweep is changed
 	isAutomatic    bool
+	isSharing      bool // the answer is shown to others, as in a report
 }
 
 type userKey struct{}

@@ -3,12 +3,8 @@ package coordinator
 import (
 	"cmp"
 	"context"
-	"io"
 	"slices"
-	"strings"
-	"unicode/utf8"
 
-	"swath/coordinator/files"
 	"swath/internal/chunk"
 	"swath/results"
 	"swath/sweeps"
@@ -24,29 +20,61 @@ import (
 // MayReadSecrets reports whether the context's user gets the secrets of an owner's sweeps. A viewer owns none, whatever name it has chosen.
 func MayReadSecrets(ctx context.Context, owner string) bool {
 	u := userOf(ctx)
+	return u.ownsSecretsOf(owner) && !u.isSharing
+}
+
+func (u user) ownsSecretsOf(owner string) bool {
 	isOwner := owner != "" && owner == u.name && u.role != sweeps.RoleViewer
 	return isOwner || u.role == sweeps.RoleAdmin || u.role == sweeps.RoleOwner
 }
 
+// ForSharing returns a context for answers that the user may show to others, so that they lack the user's own secrets too.
+func ForSharing(ctx context.Context) context.Context {
+	u := userOf(ctx)
+	u.isSharing = true
+	return context.WithValue(ctx, userKey{}, u)
+}
+
 // SecretsToHide returns the secrets of a sweep that the context's user must not get.
 func (c *Coordinator) SecretsToHide(ctx context.Context, sw *sweeps.Sweep) command.Secrets {
-	if MayReadSecrets(ctx, sw.By) {
+	switch {
+	case MayReadSecrets(ctx, sw.By):
 		return nil
+	case userOf(ctx).ownsSecretsOf(sw.By):
+		return c.SecretsOf(sw).For(command.InFiles)
 	}
 	return c.SecretsOf(sw)
+}
+
+// HideSecretsOfWorkers hides what the context's user must not get in the problems of workers, which quote the errors of any sweep.
+func (c *Coordinator) HideSecretsOfWorkers(ctx context.Context, workers []sweeps.WorkerStatus) error {
+	hasProblem := func(w sweeps.WorkerStatus) bool { return w.Trouble != "" || w.NoTrials != "" || len(w.Exclusions) > 0 }
+	if MayReadSecrets(ctx, "") || !slices.ContainsFunc(workers, hasProblem) {
+		return nil
+	}
+	list, err := c.Sweeps()
+	var secrets command.Secrets
+	for _, st := range list {
+		secrets = append(secrets, c.SecretsToHide(ctx, st.Sweep)...)
+	}
+	secrets = secrets.Numbered(nil)
+	for i, w := range workers {
+		workers[i].Trouble, workers[i].NoTrials, workers[i].Exclusions = secrets.Hide(w.Trouble), secrets.Hide(w.NoTrials), secrets.HideInEach(w.Exclusions)
+	}
+	return err
 }
 
 // secretsKey identifies a version of a sweep, or only its stored text, which many sweeps of an owner may share.
 type secretsKey struct {
 	sweep          sweeps.SweepID
-	edits          int
+	edits, added   int
 	owner, sources string
 }
 
-// SecretsOf returns the secrets in all versions of a sweep's file, and in its stored code.
+// SecretsOf returns the secrets in all versions of a sweep's file, in its stored code and in the trials that a user has added, and the known forms.
 func (c *Coordinator) SecretsOf(sw *sweeps.Sweep) command.Secrets {
 	sources := cmp.Or(sw.Code.Sources, string(sw.ID)) // old text has no ID
-	secrets, _ := c.secrets.Load(secretsKey{sw.ID, len(sw.Versions), sw.By, sources}, func() (command.Secrets, error) {
+	secrets, _ := c.secrets.Load(secretsKey{sw.ID, len(sw.Versions), len(sw.AddedByUser), sw.By, sources}, func() (command.Secrets, error) {
 		inCode, err := c.codeSecrets.Load(secretsKey{owner: sw.By, sources: sources}, func() (command.Secrets, error) {
 			text, err := c.store.SourceText(sw.ID, sw.Code.Sources)
 			if text.ID != sw.Code.Sources { // a new sweep's text is stored a moment after its record
@@ -54,9 +82,11 @@ func (c *Coordinator) SecretsOf(sw *sweeps.Sweep) command.Secrets {
 			}
 			return secretsInCode(text), err
 		})
-		return spec.SecretsOf(sw, inCode), err
+		added, addedErr := c.store.Rows(sw.ID, sw.AddedByUser)
+		added = slices.DeleteFunc(added, func(t *sweeps.Trial) bool { return t == nil })
+		return spec.SecretsOf(sw, inCode, added...), cmp.Or(err, addedErr)
 	}) // after an error, the file's secrets are hidden, and the next call reads the code again
-	return secrets.ExceptIn(sw.Name + "\n" + sw.By)
+	return secrets.ExceptIn(sw.Name+"\n"+sw.By, command.InResults).WithForms()
 }
 
 // secretsInCode returns the secrets in stored text.
@@ -88,17 +118,17 @@ func (c *Coordinator) SourceTextForReader(ctx context.Context, sw *sweeps.Sweep,
 	if MayReadSecrets(ctx, sw.By) {
 		return text
 	}
-	secrets := append(c.SecretsOf(sw), secretsInCode(text)...) // an attempt may have run other code than was sent
+	secrets := append(c.SecretsOf(sw), secretsInCode(text)...).ForSource() // an attempt may have run other code than was sent
 	inScripts := secrets.ExceptWords()
 	hide := func(f sweeps.SourceFile) string {
 		if !configfile.IsConfigFile(f.Path) {
 			return inScripts.Hide(f.Text)
 		}
-		shown := secretsInConfig(f).Hide(secrets.Hide(f.Text))
+		shown := f.Text
 		if configfile.IsSweepFile([]byte(shown)) {
-			return string(spec.RedactSecrets([]byte(shown)))
+			shown = string(spec.RedactSecrets([]byte(shown)))
 		}
-		return shown
+		return secretsInConfig(f).ForSource().Hide(secrets.Hide(shown))
 	}
 	text.Files = slices.Clone(text.Files)
 	for i, f := range text.Files {
@@ -115,11 +145,14 @@ func (c *Coordinator) SourceTextForReader(ctx context.Context, sw *sweeps.Sweep,
 // TrialForReader returns a trial as the context's user may see it. The commands of its attempts then refer to variables, instead of having
 // the values of secrets.
 func (c *Coordinator) TrialForReader(ctx context.Context, sw *sweeps.Sweep, t *sweeps.Trial) *sweeps.Trial {
-	secrets := c.SecretsToHide(ctx, sw)
+	var secrets command.Secrets
 	if t.IsReused() && t.Run != nil { // the command is that of another sweep, which may be gone
 		if origin, err := c.store.Sweep(string(t.LatestAttempt().Sweep)); err != nil || !MayReadSecrets(ctx, origin.By) {
-			secrets = append(secrets, command.SecretsInRecordedCommand(t.Run.Command)...)
+			secrets = command.SecretsInRecordedCommand(t.Run.Command)
 		}
+	}
+	if !MayReadSecrets(ctx, sw.By) { // the owner's report lacks the values of env too
+		secrets = append(secrets, c.SecretsOf(sw)...)
 	}
 	hide := func(run *sweeps.Provenance) *sweeps.Provenance {
 		if run == nil || len(secrets) == 0 {
@@ -141,7 +174,7 @@ func (c *Coordinator) TrialForReader(ctx context.Context, sw *sweeps.Sweep, t *s
 func (c *Coordinator) ColumnsWithout(sw *sweeps.Sweep, secrets command.Secrets) ([]*columns.Batch, error) {
 	batches, err := c.Columns(string(sw.ID))
 	hasSecret := func(b *columns.Batch) bool {
-		return b.HasText(func(text string) bool { return secrets.Hide(text) != text })
+		return secrets.HasNumber() || b.HasText(func(text string) bool { return secrets.Hide(text) != text })
 	}
 	if err != nil || len(secrets) == 0 || !slices.ContainsFunc(batches, hasSecret) { // building them again would read every record
 		return batches, err
@@ -149,6 +182,15 @@ func (c *Coordinator) ColumnsWithout(sw *sweeps.Sweep, secrets command.Secrets) 
 	return results.Trials(func(fn func(*sweeps.Trial) bool) error {
 		return c.TrialsWithExtras(sw, Extras{Secrets: secrets}, func(t *sweeps.Trial, _ bool) bool { return fn(t) })
 	}).ByColumn()
+}
+
+// HideInAnnotations returns tags and notes without secrets.
+func HideInAnnotations(annotations map[int64]sweeps.Annotation, secrets command.Secrets) map[int64]sweeps.Annotation {
+	hidden := make(map[int64]sweeps.Annotation, len(annotations))
+	for index, a := range annotations {
+		hidden[index] = sweeps.Annotation{Tags: secrets.HideInEach(a.Tags), Note: secrets.Hide(a.Note)}
+	}
+	return hidden
 }
 
 // hideSecretsInError keeps secrets out of an attempt's stored error, which pauses, exclusions and the coordinator's log quote in part.
@@ -161,57 +203,11 @@ func (c *Coordinator) hideSecretsInError(sweep sweeps.SweepID, out *sweeps.Outco
 	if err != nil { // the outcome is dropped
 		return
 	}
-	secrets := c.SecretsOf(sw).WithDoubtful()
+	secrets := c.SecretsOf(sw).For(command.InOwnersView)
 	if hasError {
 		out.Message = secrets.Hide(out.Message)
 	}
 	if seen := out.Interference; seen != nil {
-		for _, lines := range [][]string{seen.BindErrors, seen.MemoryErrors} {
-			for i := range lines {
-				lines[i] = secrets.Hide(lines[i])
-			}
-		}
+		seen.BindErrors, seen.MemoryErrors = secrets.HideInEach(seen.BindErrors), secrets.HideInEach(seen.MemoryErrors)
 	}
-}
-
-// secretsOfOutput returns the secrets to hide in a trial's log and artifacts. Those of a reused trial come from another sweep.
-func (c *Coordinator) secretsOfOutput(ctx context.Context, t *sweeps.Trial) (command.Secrets, error) {
-	sw, err := c.store.Sweep(string(t.LatestAttempt().Sweep))
-	if err != nil {
-		return nil, ignoreNotFound(err) // the output is gone too
-	}
-	return c.SecretsToHide(ctx, sw), nil
-}
-
-// maxCheckedArtifact bounds the artifacts in which secrets are hidden. swath itself stores only edited config files there.
-const maxCheckedArtifact = 8 << 20
-
-// OpenArtifact opens an artifact as the context's user may see it.
-func (c *Coordinator) OpenArtifact(ctx context.Context, trial sweeps.TrialKey, name string) (io.ReadSeekCloser, error) {
-	_, t, err := files.ReadRecords(c.store, trial)
-	if err != nil {
-		return nil, err
-	}
-	secrets, err := c.secretsOfOutput(ctx, t)
-	if err != nil {
-		return nil, err
-	}
-	f, err := c.Files.Artifacts.Open(t, name)
-	if err != nil || len(secrets) == 0 {
-		return f, err
-	}
-	content, err := io.ReadAll(io.LimitReader(f, maxCheckedArtifact))
-	if err == nil && len(content) < maxCheckedArtifact && utf8.Valid(content) { // a replacement would corrupt a binary file
-		return struct {
-			io.ReadSeeker
-			io.Closer
-		}{strings.NewReader(secrets.Hide(string(content))), f}, nil
-	}
-	if err == nil {
-		_, err = f.Seek(0, io.SeekStart)
-	}
-	if err != nil {
-		_ = f.Close() // the first error matters more
-	}
-	return f, err
 }

@@ -105,7 +105,7 @@ func (at *attempt) preparationEnv() []string {
 func (at *attempt) activateEnvironment() error {
 	c, p := at.task.Code, &at.program
 	plan := setup.Read(p.dir, at.task.Setup)
-	plan.Secrets = command.SecretsOf(at.task.Env, at.task.Setup...).WithDoubtful()
+	plan.Secrets = command.SecretsOf(at.task.Env, at.task.Setup...).For(command.InOwnersView)
 	// Another machine may have a different environment at the same path.
 	isOriginal := code.HasPython(c.Env) && (c.Host == numberedHostname(0) || code.LastInstallTime(c.Env).Equal(c.EnvTime))
 	if plan.Installs() && !isOriginal {

@@ -31,7 +31,8 @@ func (a *commands) changedFiles(ctx context.Context, cl *home.Client, set *query
 			return nil, err
 		}
 		changes = append(changes, code...)
-		before, after := spec.RedactSecrets(first.Source), spec.RedactSecrets(st.Source)
+		secrets := spec.SecretsIn(first.Source, st.Source)
+		before, after := spec.HideInFile(first.Source, secrets), spec.HideInFile(st.Source, secrets)
 		name := filepath.Base(st.File)
 		if text := unifiedDiff(first.Name+"/"+filepath.Base(first.File), string(before), st.Name+"/"+name, string(after)); text != "" {
 			changes = append(changes, analysis.Change{Kind: "sweep_file", Sweep: st.Name, Path: name, Diff: text})

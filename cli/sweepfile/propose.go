@@ -167,7 +167,7 @@ func unusedSweepFile(program string) (file, name string) {
 
 // modeFor returns the mode of a sweep file that swath saves: with a secret, only its owner may read it.
 func modeFor(source []byte) os.FileMode {
-	if len(spec.SecretsIn(source)) > 0 {
+	if len(spec.SecretsIn(source).For(command.InFiles)) > 0 {
 		return 0o600
 	}
 	return 0o644

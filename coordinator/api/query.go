@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"swath/coordinator"
 	pb "swath/proto/swath/v1"
 	"swath/proto/wire"
 	"swath/results"
@@ -64,7 +65,8 @@ func (s *sweepService) loadQuerySources(ctx context.Context, r *pb.QueryTrialsRe
 		if err != nil {
 			return nil, nil, err
 		}
-		batches, err := s.c.ColumnsWithout(sw, s.c.SecretsToHide(ctx, sw))
+		secrets := s.c.SecretsToHide(ctx, sw)
+		batches, err := s.c.ColumnsWithout(sw, secrets)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -74,7 +76,7 @@ func (s *sweepService) loadQuerySources(ctx context.Context, r *pb.QueryTrialsRe
 		}
 		records = append(records, sw)
 		list = append(list, results.Source{
-			Name: sw.Name, File: file, Batches: batches, Edits: sw.EditIndices(), Annotations: annotations,
+			Name: sw.Name, File: file, Batches: batches, Edits: sw.EditIndices(), Annotations: coordinator.HideInAnnotations(annotations, secrets),
 			Points: func(index int64, metric string, fn func(sweeps.Point) bool) error {
 				return s.c.EachPoint(sweeps.TrialKey{Sweep: sw.ID, Index: index}, metric, fn)
 			},

@@ -21,10 +21,10 @@ import (
 // The interceptor hides the secrets of the sweeps that a request names in all its answers, so a new method or field cannot forget to.
 // A method that lists all sweeps calls withoutSecrets for each.
 
-// withReader is withCallingUser. A caller who asks for no secrets reads as nobody.
+// withReader is withCallingUser. A caller may ask for answers without secrets, even its own.
 func withReader(ctx context.Context, method string) context.Context {
 	if wire.WantsNoSecrets(ctx) && allowedRoles[method]&Viewer != 0 {
-		return coordinator.WithUser(ctx, "", sweeps.RoleViewer)
+		return coordinator.ForSharing(withCallingUser(ctx))
 	}
 	return withCallingUser(ctx)
 }
@@ -68,31 +68,31 @@ func (f *secretFilter) addSweepsOf(ctx context.Context, request any) {
 	}
 }
 
-func (f *secretFilter) secrets() (all command.Secrets) {
+func (f *secretFilter) secrets(ctx context.Context) (all command.Secrets) {
 	for i, sw := range f.sweeps {
 		if current, err := f.c.SweepRecord(sw.ID); err == nil { // an edit may have added secrets since the call began
 			f.sweeps[i] = current
 		}
-		all = append(all, f.c.SecretsOf(f.sweeps[i])...)
+		all = append(all, f.c.SecretsToHide(ctx, f.sweeps[i])...)
 	}
 	return all
 }
 
-func (f *secretFilter) hideInAnswer(answer any) any {
+func (f *secretFilter) hideInAnswer(ctx context.Context, answer any) any {
 	if r, has := answer.(interface{ GetSweep() *pb.Sweep }); has && r.GetSweep() != nil && len(f.sweeps) > 0 {
-		r.GetSweep().Written = nil // a digest would confirm a guessed secret, even one that swath does not recognize
+		r.GetSweep().Written, r.GetSweep().Basis = nil, "" // a digest would confirm a guessed value
 	}
 	if m, is := answer.(proto.Message); is {
-		return withoutSecrets(m, f.secrets())
+		return withoutSecrets(m, f.secrets(ctx))
 	}
 	return answer
 }
 
-func (f *secretFilter) hideInError(err error) error {
+func (f *secretFilter) hideInError(ctx context.Context, err error) error {
 	if err == nil {
 		return nil
 	}
-	return status.ErrorProto(withoutSecrets(status.Convert(err).Proto(), f.secrets()))
+	return status.ErrorProto(withoutSecrets(status.Convert(err).Proto(), f.secrets(ctx)))
 }
 
 // filteredStream is a stream whose answers pass a secretFilter.
@@ -115,7 +115,9 @@ func (s filteredStream) RecvMsg(m any) error {
 }
 
 // SendMsg is part of gRPC's interface.
-func (s filteredStream) SendMsg(m any) error { return s.ServerStream.SendMsg(s.filter.hideInAnswer(m)) }
+func (s filteredStream) SendMsg(m any) error {
+	return s.ServerStream.SendMsg(s.filter.hideInAnswer(s.ctx, m))
+}
 
 // withoutSecrets returns a copy of a message, because it may share its lists with cached records.
 func withoutSecrets[M proto.Message](m M, secrets command.Secrets) M {
@@ -148,11 +150,11 @@ func hideInValue(field protoreflect.FieldDescriptor, value protoreflect.Value, s
 	case kind == protoreflect.MessageKind:
 		hideInMessage(value.Message(), secrets)
 	case kind == protoreflect.StringKind:
-		return protoreflect.ValueOfString(secrets.Hide(value.String()))
+		return protoreflect.ValueOfString(secrets.HideInAnswer(value.String()))
 	case kind == protoreflect.BytesKind && field.Name() == "source":
-		return protoreflect.ValueOfBytes(spec.HideInFile(value.Bytes(), secrets))
+		return protoreflect.ValueOfBytes(spec.RedactSecretsOf(value.Bytes(), secrets))
 	case kind == protoreflect.BytesKind && strings.HasSuffix(string(field.Name()), "_json"):
-		return protoreflect.ValueOfBytes(secrets.HideInJSON(value.Bytes()))
+		return protoreflect.ValueOfBytes(secrets.For(command.InResults).HideInJSON(value.Bytes()))
 	}
 	return value
 }

@@ -58,7 +58,7 @@ func TrialEnd(t *sweeps.Trial) string {
 
 // SweepFileVersion says which version of the sweep's file made a trial, if there are several, and what that version
 // changed.
-func SweepFileVersion(sw *sweeps.Sweep, index int64) []string {
+func SweepFileVersion(sw *sweeps.Sweep, index int64, isForOwner bool) []string {
 	version := int(sweeps.VersionAt(index, sw.EditIndices()))
 	if len(sw.Versions) == 0 {
 		return nil
@@ -72,6 +72,9 @@ func SweepFileVersion(sw *sweeps.Sweep, index int64) []string {
 		source = sw.Versions[version-1].Source
 	}
 	for _, d := range spec.Differences(sw.Versions[version-2].Source, source) {
+		if !isForOwner {
+			d = d.ForOthers()
+		}
 		lines = append(lines, fmt.Sprintf("  %s: %s (was %s)", d.Key, cmp.Or(d.NewValue, "none"), cmp.Or(d.OldValue, "none")))
 	}
 	return lines

@@ -3,12 +3,15 @@ package files
 import (
 	"archive/tar"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"math"
+	"slices"
 	"strings"
 
 	"swath/internal/lazyregexp"
+	"swath/sweeps"
 )
 
 // numberInName matches an epoch, a step or a score in the name of a file.
@@ -35,19 +38,54 @@ func (fs *Files) CanReplace(earlier, final string) bool {
 // eachFile calls do for each regular file of a checkpoint. Content that do leaves unread is skipped without reading it.
 func (fs *Files) eachFile(digest string, do func(name string, size int64, content io.Reader) error) error {
 	read, err := fs.OpenBlob(digest)
-	archive := tar.NewReader(io.NewSectionReader(read, 0, math.MaxInt64))
-	for err == nil {
-		var h *tar.Header
-		if h, err = archive.Next(); errors.Is(err, io.EOF) {
-			return nil
-		} else if err != nil {
-			break
+	if err != nil {
+		return err
+	}
+	return EachEntry(io.NewSectionReader(read, 0, math.MaxInt64), func(h *tar.Header, content io.Reader) error {
+		if name, isSaved := strings.CutPrefix(h.Name, CheckpointPrefix); isSaved && h.Typeflag == tar.TypeReg {
+			return do(name, h.Size, content)
 		}
-		if name, isSaved := strings.CutPrefix(h.Name, "checkpoint/"); isSaved && h.Typeflag == tar.TypeReg { // see package bundle
-			err = do(name, h.Size, archive)
+		return nil
+	})
+}
+
+// CheckpointPrefix begins the names of the files that a script has saved, in the archive of a checkpoint; see package bundle.
+const CheckpointPrefix = "checkpoint/"
+
+// EachEntry calls do for each entry of a checkpoint's archive.
+func EachEntry(r io.Reader, do func(h *tar.Header, content io.Reader) error) error {
+	for archive := tar.NewReader(r); ; {
+		h, err := archive.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err == nil {
+			err = do(h, archive)
+		}
+		if err != nil {
+			return err
 		}
 	}
-	return err
+}
+
+// DamageError says that a checkpoint lacks its digest.
+func DamageError(digest string) error {
+	return fmt.Errorf("the checkpoint is damaged: its SHA-256 is not %.12s\nhint: check the disk that has it, or rerun the trial", digest)
+}
+
+// TrialWithCheckpoint returns a trial that has a checkpoint. Those that reuse or continue a trial have its checkpoint too.
+func (fs *Files) TrialWithCheckpoint(digest string) (trial sweeps.TrialKey, found bool) {
+	fs.blobs.mu.Lock()
+	defer fs.blobs.mu.Unlock()
+	for by, owned := range fs.blobs.owners {
+		if i := slices.Index(owned.digests, digest); i >= 0 && by.Index != ownsData {
+			if by.Index < 0 {
+				by.Index = owned.trials[i]
+			}
+			return by, true
+		}
+	}
+	return trial, false
 }
 
 // BlobReader returns up to limit bytes of a blob from the offset on; none at the end.

@@ -31,7 +31,7 @@ type columnsHeader struct {
 const maxCachedRows = 100_000
 
 func (s *Server) serveColumns(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
-	d, err := s.datasets.get(c, r.PathValue("sweep"))
+	d, err := s.datasets.get(r.Context(), c, r.PathValue("sweep"))
 	if err != nil {
 		return err
 	}

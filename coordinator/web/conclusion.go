@@ -54,7 +54,7 @@ type conclusion struct {
 
 // analyzeSweep returns the conclusion from the trials that a request selects, truncated for the page.
 func (s *Server) analyzeSweep(r *http.Request, c *coordinator.Coordinator) (*conclusion, error) {
-	d, err := s.datasets.get(c, r.PathValue("sweep"))
+	d, err := s.datasets.get(r.Context(), c, r.PathValue("sweep"))
 	if err != nil {
 		return nil, err
 	}
@@ -161,7 +161,7 @@ func importancesOf(list []analysis.Importance) []importance {
 const maxImportanceTrials = 20_000
 
 func (s *Server) serveImportance(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
-	d, err := s.datasets.get(c, r.PathValue("sweep"))
+	d, err := s.datasets.get(r.Context(), c, r.PathValue("sweep"))
 	if err != nil {
 		return err
 	}

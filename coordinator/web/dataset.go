@@ -1,6 +1,8 @@
 package web
 
 import (
+	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -16,6 +18,7 @@ import (
 // dataset is a recent copy of a sweep's trials, which answers the queries of open pages.
 type dataset struct {
 	*results.Dataset
+	key         string // in the cache
 	source      results.Source
 	coordinator *coordinator.Coordinator // the coordinator that was read; another coordinator needs a new dataset, as the old one's files may be closed
 	sweep       *sweeps.Sweep
@@ -53,7 +56,7 @@ func memoize[T any](d *dataset, key string, compute func() (T, error)) (T, error
 // datasetCache caches the datasets that were used last.
 type datasetCache struct {
 	mu      sync.Mutex
-	bySweep map[sweeps.SweepID]*cacheEntry
+	bySweep map[string]*cacheEntry
 }
 
 // cacheEntry holds the dataset of a sweep. Of several requests for the same sweep, only one reads the trials.
@@ -66,16 +69,16 @@ type cacheEntry struct {
 // maxCachedDatasets bounds the cached datasets. A page asks about the same sweeps again and again.
 const maxCachedDatasets = 16
 
-func (d *datasetCache) entryFor(id sweeps.SweepID) *cacheEntry {
+func (d *datasetCache) entryFor(id string) *cacheEntry {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.bySweep == nil {
-		d.bySweep = map[sweeps.SweepID]*cacheEntry{}
+		d.bySweep = map[string]*cacheEntry{}
 	}
 	p := d.bySweep[id]
 	if p == nil {
 		if len(d.bySweep) >= maxCachedDatasets {
-			var oldest sweeps.SweepID
+			var oldest string
 			for other, p := range d.bySweep {
 				if oldest == "" || p.lastUse.Before(d.bySweep[oldest].lastUse) {
 					oldest = other
@@ -102,9 +105,9 @@ const minDatasetLifetime = time.Second
 
 // get returns the trials of a sweep, or of several whose names are separated by commas. The trials of a running sweep may
 // be out of date: they are read again when they are older than minDatasetLifetime and the dataset's cooldown is over. See throttle.
-func (d *datasetCache) get(c *coordinator.Coordinator, name string) (*dataset, error) {
+func (d *datasetCache) get(ctx context.Context, c *coordinator.Coordinator, name string) (*dataset, error) {
 	if names := strings.Split(name, ","); len(names) > 1 {
-		return d.getCombined(c, names)
+		return d.getCombined(ctx, c, names)
 	}
 	sw, err := c.SweepRecord(sweeps.SweepID(name))
 	if err != nil {
@@ -115,7 +118,9 @@ func (d *datasetCache) get(c *coordinator.Coordinator, name string) (*dataset, e
 		return nil, err
 	}
 	now := revisionOf(sw, annotations)
-	entry := d.entryFor(sw.ID)
+	secrets := c.SecretsToHide(coordinator.ForSharing(ctx), sw)
+	key := fmt.Sprint(sw.ID, " ", len(secrets)) // the owner gets more of the errors and notes, if the sweep has private text
+	entry := d.entryFor(key)
 	entry.mu.Lock()
 	defer entry.mu.Unlock()
 	if old := entry.data; old != nil && old.coordinator == c && old.isRecentEnough(sw, now) {
@@ -126,7 +131,7 @@ func (d *datasetCache) get(c *coordinator.Coordinator, name string) (*dataset, e
 		return nil, err
 	}
 	watch := startStopwatch()
-	batches, err := c.AllColumns(sw)
+	batches, err := c.AllColumns(sw, secrets)
 	if err != nil {
 		return nil, err
 	}
@@ -135,13 +140,13 @@ func (d *datasetCache) get(c *coordinator.Coordinator, name string) (*dataset, e
 		return nil, err
 	}
 	source := results.Source{
-		Name: sw.Name, File: file, Batches: batches, Edits: sw.EditIndices(), Annotations: annotations, Catalog: catalog,
+		Name: sw.Name, File: file, Batches: batches, Edits: sw.EditIndices(), Annotations: coordinator.HideInAnnotations(annotations, secrets), Catalog: catalog,
 		Points: func(index int64, metric string, fn func(sweeps.Point) bool) error {
 			return c.EachPoint(sweeps.TrialKey{Sweep: sw.ID, Index: index}, metric, fn)
 		},
 	}
 	next := &dataset{
-		Dataset: results.NewDataset(source, watch.startTime), source: source, coordinator: c, sweep: sw, file: file, annotations: annotations,
+		Dataset: results.NewDataset(source, watch.startTime), key: key, source: source, coordinator: c, sweep: sw, file: file, annotations: annotations,
 		revision: now, readAt: watch.startTime,
 	}
 	next.throttle.addCooldownFor(watch.busyTime())
@@ -150,27 +155,27 @@ func (d *datasetCache) get(c *coordinator.Coordinator, name string) (*dataset, e
 }
 
 // getCombined returns the trials of several sweeps as one dataset. It is kept until one of the sweeps is read again.
-func (d *datasetCache) getCombined(c *coordinator.Coordinator, names []string) (*dataset, error) {
+func (d *datasetCache) getCombined(ctx context.Context, c *coordinator.Coordinator, names []string) (*dataset, error) {
 	combined := &dataset{readAt: time.Now()}
 	var sources []results.Source
 	var ids []string
 	for _, name := range names {
-		part, err := d.get(c, name)
+		part, err := d.get(ctx, c, name)
 		if err != nil {
 			return nil, err
 		}
-		if slices.Contains(ids, string(part.sweep.ID)) {
+		if slices.Contains(ids, part.key) {
 			continue
 		}
 		combined.parts = append(combined.parts, part)
 		sources = append(sources, part.source)
-		ids = append(ids, string(part.sweep.ID))
+		ids = append(ids, part.key)
 		combined.revision = combined.revision.plus(part.revision)
 		if !part.sweep.State.Terminal() && part.readAt.Before(combined.readAt) {
 			combined.readAt = part.readAt
 		}
 	}
-	entry := d.entryFor(sweeps.SweepID(strings.Join(ids, ",")))
+	entry := d.entryFor(strings.Join(ids, ","))
 	entry.mu.Lock()
 	defer entry.mu.Unlock()
 	if entry.data == nil || !slices.Equal(entry.data.parts, combined.parts) {

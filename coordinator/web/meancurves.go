@@ -36,7 +36,7 @@ const (
 // serveMeanCurves sends the mean curves of the trials that share the values of parameters, as `swath plot --by` draws them. Of several sweeps, the number of a
 // trial is its index plus sweepIndexStride for each sweep before its own, as web/src/api/paths.ts has it.
 func (s *Server) serveMeanCurves(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
-	d, err := s.datasets.get(c, r.PathValue("sweep"))
+	d, err := s.datasets.get(r.Context(), c, r.PathValue("sweep"))
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,8 @@
 package web_test
 
 import (
+	"archive/tar"
+	"bytes"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -16,6 +18,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"google.golang.org/grpc"
@@ -36,6 +39,7 @@ import (
 	"swath/coordinator/storetest"
 	"swath/coordinator/web"
 	"swath/internal/chunk"
+	"swath/internal/shell"
 	"swath/internal/testutil"
 	"swath/proto/wire"
 	"swath/sweeps"
@@ -142,7 +146,7 @@ var calls = map[string][]attempt{
 	"CheckpointService/ReportFiles":         {{works, `{}`, ended}},
 	"CheckpointService/ReportSharedStorage": {{works, `{}`, ended}},
 	"CheckpointService/SupplyChunk":         {{works, `{}`, ended}},
-	"CheckpointService/ReadCheckpoint":      {{anybody, `{}`, ended}},
+	readCheckpoint:                          {{anybody, `{"digest": "DIGEST"}`, ended}},
 	"CheckpointService/ListCheckpoints":     {{reads, ofSweep, ended}},
 	"CodeService/UploadCode":                {{uploads, `{"begin": {"sweep_id": "SWEEP"}}`, ended}},
 	"CodeService/FindData":                  {{uploads, `{"sweep_id": "SWEEP"}`, ended}},
@@ -207,7 +211,7 @@ var calls = map[string][]attempt{
 	logoutRoute:                                           {{reads, "", ended}},
 }
 
-const logoutRoute = "DELETE /api/login"
+const logoutRoute, readCheckpoint = "DELETE /api/login", "CheckpointService/ReadCheckpoint"
 
 // Every role tries every call on its own sweep, on another's, and on one without an owner.
 func TestEveryRoleTriesEveryCall(t *testing.T) {
@@ -261,7 +265,7 @@ func TestOnlyWorkersAndAdminsDownloadASnapshot(t *testing.T) {
 		l.must(err)
 		l.must(errors.Join(u.Write(0, archive), u.Finish(t.Context())))
 		u.Close()
-		answer, err := l.endpoint("CheckpointService/ReadCheckpoint").send(fmt.Sprintf(`{"digest": %q}`, chunk.Digest(archive)), "")
+		answer, err := l.endpoint(readCheckpoint).send(fmt.Sprintf(`{"digest": %q}`, chunk.Digest(archive)), "")
 		if want := role == sweeps.RoleWorker || role == sweeps.RoleAdmin; strings.Contains(answer, othersSecret) != want {
 			t.Errorf("the %s gets %q (%v)", role, answer, err)
 		}
@@ -313,6 +317,16 @@ func (l *lab) try(call endpoint, a attempt, sweep, owner string) {
 		mustNotSee = mustNotSee[:1]
 	case sweeps.RoleAdmin:
 		mustNotSee = nil
+	}
+	if call.name == readCheckpoint || strings.HasSuffix(call.name, "/archive") {
+		isExact := l.role == sweeps.RoleAdmin || l.role == sweeps.RoleWorker || (l.role == sweeps.RoleResearcher && owner == "anna")
+		isComplete := strings.Contains(answer, "the weights") && strings.Contains(answer, "args.json")
+		if isAllowed && (!isComplete || strings.Contains(answer, "args.bin.left-out.txt") == isExact || strings.Contains(answer, privateWord(owner)) != isExact) {
+			t.Errorf("%s: an exact copy is %t, but the answer is %q (%v)", what, isExact, strings.ReplaceAll(answer, "\x00", ""), err)
+		}
+		if isExact {
+			mustNotSee = nil
+		}
 	}
 	l.checkLacks(what, fmt.Sprint(answer, err), mustNotSee...)
 	if l.role == sweeps.RoleAdmin && showsSecretsToAdmins[call.name] && a.request == calls[call.name][0].request {
@@ -379,19 +393,30 @@ func planted(owner string, places ...string) string {
 // namedSecrets are the secrets of labFile and labCode that only their names show.
 const namedSecrets = "SECRET-env SECRET-setup SECRET-option SECRET-constant SECRET-config"
 
+// privateValue and privateWord have neither a telling name nor a known form. Only their places, env and setup, make them private.
+func privateValue(owner string) string { return `q7"` + secretOf(owner) + `x4Z\é9kW2p'Lm8` }
+func privateWord(owner string) string  { return "r3Jx" + secretOf(owner) + "v6Tq1Bn5" }
+
+// printedPrivately is what a script makes of them: plain, escaped, and shortened as a worker shortens an error.
+func printedPrivately(owner string) string {
+	value, word := privateValue(owner), privateWord(owner)
+	return fmt.Sprintf(" %s %q %+q %s %s… …%s %s", value, value, value, shell.Quote(value), word[:len(word)-7], word[3:], word)
+}
+
 func labFile(owner string) string {
 	return strings.ReplaceAll(fmt.Sprintf(`method: grid
 command: [python, train.py, --config, config.yaml, --password, SECRET-option, %q, "${args}"]
 metric: {name: loss, goal: minimize}
-env: {HF_TOKEN: SECRET-env, SOURCES: %q}
-setup: [export DB_PASSWORD=SECRET-setup, %q]
+env: {HF_TOKEN: SECRET-env, SOURCES: %q, PLACE: %q}
+setup: [export DB_PASSWORD=SECRET-setup, %q, %q]
 parameters:
   x: {values: [1, 2]}
   hub_token: {value: SECRET-constant}
   sources: {value: %q}
   db: {values: [%q, local]}
 zip: [[x, db]]
-`, planted(owner, "command"), planted(owner, "env"), planted(owner, "setup"), planted(owner, "constant"), planted(owner, "varied")), "SECRET", secretOf(owner))
+`, planted(owner, "command"), planted(owner, "env"), privateValue(owner), planted(owner, "setup"), "fetch "+privateWord(owner),
+		planted(owner, "constant"), planted(owner, "varied")), "SECRET", secretOf(owner))
 }
 
 func labCode(owner string) sweeps.SourceText {
@@ -406,7 +431,7 @@ func labCode(owner string) sweeps.SourceText {
 
 // printed is what a careless script prints and saves: all its secrets.
 func printed(owner string) string {
-	return planted(owner, places...) + " " + strings.ReplaceAll(namedSecrets, "SECRET", secretOf(owner))
+	return planted(owner, places...) + " " + strings.ReplaceAll(namedSecrets, "SECRET", secretOf(owner)) + printedPrivately(owner)
 }
 
 // lab is a coordinator with both APIs, and a member who calls them.
@@ -419,6 +444,7 @@ type lab struct {
 	conn     *grpc.ClientConn
 	pages    *web.Server
 	identity *x509.Certificate
+	digests  map[string]string // of a checkpoint, by sweep
 
 	file           string // the sweep file in the current request
 	wantsNoSecrets bool
@@ -444,11 +470,24 @@ func labSweep(id, owner string, state sweeps.SweepState) (*sweeps.Sweep, []*swee
 			Metrics: map[string]sweeps.Summary{"loss": sweeps.Summary{}.Add(sweeps.Point{Metric: "loss", Value: float64(i)})},
 			Run: &sweeps.Provenance{
 				ID: "r", Code: "v", Files: &sweeps.RunFiles{Sources: "text"}, Env: []string{"DB_PASSWORD=" + secretOf(owner) + "-setup"},
-				Command: []string{"env", "HF_TOKEN=" + secretOf(owner) + "-env", "train", "--password", secretOf(owner) + "-option", planted(owner, "command"), "${args}"},
+				Command: []string{"env", "HF_TOKEN=" + secretOf(owner) + "-env", "PLACE=" + privateValue(owner), "train", "--password", secretOf(owner) + "-option", planted(owner, "command"), "${args}"},
 			},
 		})
 	}
 	return sw, trials
+}
+
+func labCheckpoint(t *testing.T, sw *sweeps.Sweep) []byte {
+	var archive bytes.Buffer
+	w := tar.NewWriter(&archive)
+	err := w.AddFS(fstest.MapFS{
+		"report": {Data: []byte(sw.Name + printedPrivately(sw.By))}, "checkpoint/model.pt": {Data: []byte("\x80the weights")},
+		"checkpoint/args.json": {Data: []byte(printed(sw.By))}, "checkpoint/args.bin": {Data: []byte("\x80" + privateWord(sw.By))},
+	})
+	if err := errors.Join(err, w.Close()); err != nil {
+		t.Fatal(err)
+	}
+	return archive.Bytes()
 }
 
 // emptyBackup is a backup that has only the record of a sweep.
@@ -465,7 +504,8 @@ func (emptyBackup) Close()                                       {}
 
 func newLab(t *testing.T, role sweeps.Role) *lab {
 	t.Helper()
-	l := &lab{t: t, role: role, store: storetest.NewMem()}
+	l := &lab{t: t, role: role, store: storetest.NewMem(), digests: map[string]string{}}
+	blobs := &storetest.MemBlobs{}
 	var records dispatch.Changes
 	backups := map[string]*sweeps.Sweep{}
 	for call, attempts := range calls {
@@ -477,6 +517,15 @@ func newLab(t *testing.T, role sweeps.Role) *lab {
 					continue
 				}
 				records.Sweeps, records.Trials = append(records.Sweeps, sw), append(records.Trials, trials...)
+				note := printed(owner)
+				records.Annotations = append(records.Annotations, sweeps.AnnotationChange{Sweep: sw.ID, Indices: []int64{0}, Add: []string{privateWord(owner)}, Note: &note})
+				if call == readCheckpoint || strings.HasSuffix(call, "/archive") {
+					archive := labCheckpoint(t, sw)
+					digest := chunk.Digest(archive)
+					l.must(errors.Join(blobs.Append(digest, 0, archive), blobs.Complete(digest)))
+					trials[0].Checkpoints = []sweeps.Checkpoint{{Attempt: 1, Digest: digest, Size: int64(len(archive))}}
+					l.digests[string(sw.ID)] = digest
+				}
 			}
 		}
 	}
@@ -489,7 +538,7 @@ func newLab(t *testing.T, role sweeps.Role) *lab {
 			artifacts.Put(sweeps.Artifact{Ref: ref, Name: "a", Size: int64(len(output)), Kept: true}, strings.NewReader(output))))
 	}
 	log := slog.New(slog.DiscardHandler)
-	cfg := coordinator.Config{Dispatch: dispatch.DefaultConfig(), Log: log, Artifacts: artifacts, Blobs: &storetest.MemBlobs{}}
+	cfg := coordinator.Config{Dispatch: dispatch.DefaultConfig(), Log: log, Artifacts: artifacts, Blobs: blobs}
 	cfg.FindInBackup = func(_, name string) (files.SweepBackup, error) { return emptyBackup{sweep: backups[name]}, nil }
 	l.c = coordinator.New(l.store, &storetest.MemMetrics{}, logs, cfg)
 	ctx, cancel := context.WithCancel(context.Background())
@@ -590,7 +639,7 @@ const edit = "priority: 1\n"
 
 func (l *lab) sendGRPC(m protoreflect.MethodDescriptor, request, sweep string) (answer string, err error) {
 	imported := "trainer: imported\nmethod: grid\nmetric: {name: loss, goal: minimize}\nparameters: {x: {values: [1]}}\n"
-	request = strings.NewReplacer("SWEEP", sweep, "SOURCE", l.json([]byte(l.file+edit)), "IMPORTED", l.json([]byte(imported))).Replace(request)
+	request = strings.NewReplacer("SWEEP", sweep, "DIGEST", l.digests[sweep], "SOURCE", l.json([]byte(l.file+edit)), "IMPORTED", l.json([]byte(imported))).Replace(request)
 	in := dynamicpb.NewMessage(m.Input())
 	l.must(protojson.Unmarshal([]byte(request), in))
 

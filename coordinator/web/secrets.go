@@ -10,14 +10,17 @@ import (
 	"swath/sweeps/command"
 )
 
-// All users share the datasets and the event feeds, so those have no secrets for anybody. In other answers, writeJSON and writeError hide
+// The datasets and the event feeds have no secrets for anybody, because users share them. In other answers, writeJSON and writeError hide
 // the secrets that the caller must not get.
 
-// filteredResponse is the response to a request that names sweeps with secrets.
+// filteredResponse is the response to a request that names another user's sweeps.
 type filteredResponse struct {
 	http.ResponseWriter
 	secrets command.Secrets
 }
+
+// Unwrap lets http.ResponseController reach the wrapped writer.
+func (w filteredResponse) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
 // withSecretsToHide returns the response to a request. The handler reports sweeps that do not exist.
 func withSecretsToHide(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) http.ResponseWriter {

@@ -12,6 +12,7 @@ import (
 	"swath/results"
 	"swath/results/apijson"
 	"swath/sweeps"
+	"swath/sweeps/command"
 	"swath/sweeps/spec"
 )
 
@@ -153,6 +154,7 @@ func (s *Server) loadHomePage(ctx context.Context, c *coordinator.Coordinator) (
 
 func workersOf(ctx context.Context, c *coordinator.Coordinator) ([]workerSummary, error) {
 	workers, err := c.Workers(ctx)
+	err = cmp.Or(err, c.HideSecretsOfWorkers(coordinator.WithUser(ctx, "", sweeps.RoleViewer), workers)) // all users share the feed
 	out := make([]workerSummary, 0, len(workers))
 	for _, w := range workers {
 		out = append(out, workerSummary{apijson.FromWorker(w), w.RunningByUser, w.RunningTrials, w.IsCordoned})
@@ -298,8 +300,13 @@ func (s *Server) serveSweepDetails(w http.ResponseWriter, r *http.Request, c *co
 	if err != nil {
 		return err
 	}
+	secrets := c.SecretsOf(st.Sweep)
+	source := spec.RedactSecretsOf(st.Source, secrets)
+	if coordinator.MayReadSecrets(r.Context(), st.By) { // even the owner may share the screen
+		source, secrets = spec.HideInFile(st.Source, spec.SecretsOf(st.Sweep, nil)), secrets.For(command.InOwnersView)
+	}
 	d := sweepDetails{
-		sweepSummary: s.liveSummaryOf(r.Context(), c, st), File: st.File, Source: string(spec.HideInFile(st.Source, spec.SecretsOf(st.Sweep, nil))),
+		sweepSummary: s.liveSummaryOf(r.Context(), c, st), File: st.File, Source: string(source),
 		Notes: append([]string{}, st.AllWarnings.Notes()...), Warnings: apijson.FromWarnings(st.AllWarnings),
 		Parameters: []parameter{}, Goals: map[string]sweeps.Goal{}, IsAmbiguous: len(st.MayBe) > 0, WaitReasons: []string{}, Alive: c.IsRunning(),
 	}
@@ -326,7 +333,7 @@ func (s *Server) serveSweepDetails(w http.ResponseWriter, r *http.Request, c *co
 	} else if d.WaitReasons, err = c.Explain(r.Context(), string(st.ID)+"/next"); err != nil {
 		return err
 	}
-	return writeJSON(filteredResponse{w, c.SecretsOf(st.Sweep)}, d) // even the owner may share the screen
+	return writeJSON(filteredResponse{w, secrets}, d)
 }
 
 // serveSweepDifferences names what differs from an earlier sweep, as `swath ls` does. It reads the source text, which viewers may not see.

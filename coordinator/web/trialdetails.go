@@ -86,7 +86,7 @@ func (s *Server) serveTrialDetails(w http.ResponseWriter, r *http.Request, c *co
 		return err
 	}
 	row := results.FromTrial(complete, results.ObjectivesOf(file), time.Now())
-	row.Tags, row.Note = annotations[t.Index].Tags, annotations[t.Index].Note
+	row.Tags, row.Note = secretsToHide(w).HideInEach(annotations[t.Index].Tags), secretsToHide(w).Hide(annotations[t.Index].Note)
 	out.Trial = &row
 	if t.State.Terminal() { // otherwise the outcome is that of an earlier attempt
 		out.Class, out.Error = row.Class, row.Error

@@ -35,7 +35,7 @@ func (s *Server) serveTrials(w http.ResponseWriter, r *http.Request, c *coordina
 			return err
 		}
 	}
-	d, err := s.datasets.get(c, r.PathValue("sweep"))
+	d, err := s.datasets.get(r.Context(), c, r.PathValue("sweep"))
 	if err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func (s *Server) serveTrials(w http.ResponseWriter, r *http.Request, c *coordina
 // serveMatchingIndices returns the trials for which an expression is true: their indices, and if the request names several sweeps, the place
 // of each trial's sweep among the names.
 func (s *Server) serveMatchingIndices(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
-	d, err := s.datasets.get(c, r.PathValue("sweep"))
+	d, err := s.datasets.get(r.Context(), c, r.PathValue("sweep"))
 	if err != nil {
 		return err
 	}

@@ -3,7 +3,6 @@ package web
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"fmt"
 	"hash"
 	"io"
 	"net/http"
@@ -27,7 +26,7 @@ func serveVerified(w http.ResponseWriter, r *http.Request, read files.BlobReader
 	var err error
 	if r.Method != http.MethodHead && held.status < http.StatusMultipleChoices {
 		if err = content.hashUpTo(size); err == nil && hex.EncodeToString(content.hash.Sum(nil)) != digest {
-			err = fmt.Errorf("the checkpoint is damaged: its SHA-256 is not %.12s\nhint: check the disk that has it, or rerun the trial", digest)
+			err = files.DamageError(digest)
 		}
 	}
 	switch {

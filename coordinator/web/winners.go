@@ -6,6 +6,7 @@ import (
 	"mime"
 	"net/http"
 	"slices"
+	"time"
 
 	"swath/coordinator"
 	"swath/coordinator/files"
@@ -30,7 +31,7 @@ type winner struct {
 
 // serveWinners lists the winners of a sweep, beginning with the one that SWEEP/best names. Unlike the summary, it is cheap for a large sweep.
 func (s *Server) serveWinners(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
-	d, err := s.datasets.get(c, r.PathValue("sweep"))
+	d, err := s.datasets.get(r.Context(), c, r.PathValue("sweep"))
 	if err != nil {
 		return err
 	}
@@ -170,7 +171,8 @@ func (s *Server) serveModelInfo(w http.ResponseWriter, r *http.Request, c *coord
 	return writeJSON(w, m)
 }
 
-// serveModelArchive sends a trial's checkpoint. It is stored as a tar file, so it is sent unchanged, and a download can be resumed.
+// serveModelArchive sends a trial's checkpoint. It is stored as a tar file, so it is sent unchanged, and a download can be resumed,
+// unless it has another user's secrets.
 func (s *Server) serveModelArchive(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
 	m, err := findModel(r, c)
 	switch {
@@ -187,9 +189,19 @@ func (s *Server) serveModelArchive(w http.ResponseWriter, r *http.Request, c *co
 	if err != nil {
 		return err
 	}
+	filtered, err := c.FilterCheckpoint(r.Context(), m.digest)
+	if err != nil {
+		return err
+	}
 	h := w.Header()
 	h.Set("Content-Type", "application/x-tar")
 	h.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": fmt.Sprintf("%s-%d.tar", m.sweep, m.Index)}))
+	if filtered != nil {
+		if err := filtered.CopyTo(w); err != nil {
+			_ = http.NewResponseController(w).SetWriteDeadline(time.Unix(1, 0)) // this breaks the response, so that no client takes a part for the whole
+		}
+		return nil
+	}
 	h.Set("ETag", `"`+m.digest+`"`)
 	return serveVerified(w, r, read, m.Size, m.digest)
 }

@@ -20,7 +20,7 @@ func Quote(text string, offset, around int, value float64, unit string) (lines [
 	line := quoteLine(text[start:end])
 	if start < offset && offset < end { // otherwise only the line is known, and not which part of it
 		line = quoteLine(text[offset:end])
-		if beginsInsideNumber := strings.IndexByte("0123456789.", text[offset-1]) >= 0; beginsInsideNumber {
+		if isCut := strings.IndexByte(" \t\"'{,", text[offset-1]) < 0; isCut {
 			line = "…" + line
 		}
 	}

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"maps"
 	"path"
 	"regexp"
 	"slices"
@@ -12,15 +13,16 @@ import (
 	"swath/internal/lazyregexp"
 )
 
-// A secret is recognized by its name or by its form. Variables often hold secrets, so a suggestive name is enough for them. Options and
-// keys need an unambiguous name, because eos_token and label_key are hyperparameters.
+// A secret is recognized by the last word of its name, or by its form. Options and keys need a less ambiguous name than variables, because
+// eos_token and label_key are hyperparameters.
 
 var (
-	variableNamePattern = lazyregexp.New(`(?i)passw|passphrase|secret|credential|api_?key|(token|pwd|pass|key|auth|cookie|dsn|(^|_)pat)\d*($|[_.-])`)
-	// variableValuePattern matches API keys of well-known services, addresses with a password, and long random text.
-	variableValuePattern = lazyregexp.New(`^(hf_|sk-|gh[a-z]_|github_pat_|glpat-|xox[a-z]-|AKIA|AIza|eyJ)[\w.-]{8,}$|://[^/\s:]*:[^/\s]+@|PRIVATE KEY|^[A-Za-z\d]{32,}$`)
+	variableNamePattern = lazyregexp.New(`(?i)(sshpass|pgpass|_pwd|secret|credentials?|token)\d*$`)
+	specialTokenPattern = lazyregexp.New(`(?i)(^|_)(eos|bos|pad|unk|sep|cls|mask|start|stop|end|max|min|num)_token$`)
 
-	unambiguousNamePattern = lazyregexp.New(`(?i)(passw(or)?d|passphrase|client[_-]?secret|(api|access|secret|private|wandb|openai)[_-]?key|` +
+	passwordNamePattern    = lazyregexp.New(`(?i)(passw(or)?d|passphrase)\d*$`)
+	shortNamePattern       = lazyregexp.New(`((?i:(^|[_.-])(pass|pw))|[a-z](Pass|Pw))\d*$`)
+	unambiguousNamePattern = lazyregexp.New(`(?i)(client[_-]?secret|(api|access|secret|private|wandb|openai)[_-]?key|` +
 		`(hf|hub|huggingface|github|wandb|api|access|auth|bearer)[_-]?token)$`)
 	// tokenPattern matches NAME=VALUE if the name is unambiguous only together with a value that is long or looks like a key, and is no path.
 	tokenPattern = lazyregexp.New(`(?i:token|secret|pwd)=([^ /<]{16,}|([^ /<]*` + mixed + `){2}[^ /<]*)$`)
@@ -49,7 +51,7 @@ var secretForms = sync.OnceValue(func() (forms []*regexp.Regexp) {
 		`(xox[a-z]-[\w-]{10,})`, `(AKIA[A-Z\d]{16})`, `(AIza[\w-]{35})`, `(wandb_v1_\w{20,})`, `(eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]+)`,
 		`PRIVATE KEY-----\s*([\s\w+/=\\]{31,}[\w+/=])`, `Bearer ([\w.+/=-]{16,})`,
 		// credentials in a URL
-		`://[^/\s:@]*:([^\s"'/{}<>$]+)@`, `://(\w{20,})@`, `\?` + queryKey + literal, `&` + queryKey + literal,
+		`://[^/\s:@]*:([^\s"'/{}<>$]+)(?:@|…)`, `://(\w{20,})@`, `\?` + queryKey + literal, `&` + queryKey + literal,
 		// connection strings
 		`; ?(?i:password|pwd|accountkey|sharedaccesskey)=` + literal,
 		// webhooks
@@ -67,50 +69,71 @@ var secretForms = sync.OnceValue(func() (forms []*regexp.Regexp) {
 
 const queryKey = `(?i:(?:[\w-]*[_-])?(?:token|signature|password|api_?key)|sig)=`
 
-// LooksLikeSecret reports whether a variable gives access to something, so that its value is not for others.
-func LooksLikeSecret(name, value string) bool {
-	return mayBeSecret(value) && (variableNamePattern().MatchString(name) || variableValuePattern().MatchString(value))
+// IsSecretVariable reports whether the name of a variable shows that its value gives access to something.
+func IsSecretVariable(name, value string) bool {
+	isSuggestive := variableNamePattern().MatchString(name) && !specialTokenPattern().MatchString(name)
+	return isNamedSecret(name, value) || (mayBeSecret(value) && (isSuggestive || hasSecretName(name)))
+}
+
+func hasSecretName(name string) bool {
+	return passwordNamePattern().MatchString(name) || shortNamePattern().MatchString(name) || unambiguousNamePattern().MatchString(name)
+}
+
+func isNumber(text string) bool {
+	_, err := strconv.ParseFloat(text, 64)
+	return err == nil
+}
+
+func isBoolean(text string) bool {
+	return strings.EqualFold(text, "true") || strings.EqualFold(text, "false")
 }
 
 func mayBeSecret(value string) bool {
 	isMacro := strings.HasPrefix(value, "${") && strings.HasSuffix(value, "}")
-	isBoolean := strings.EqualFold(value, "true") || strings.EqualFold(value, "false")
-	return len(value) >= 4 && !isBoolean && !isMacro && !HasPlaceholder(value)
+	isUnset := strings.EqualFold(value, "none") || strings.EqualFold(value, "null")
+	return len(value) >= minSecretLength && !isBoolean(value) && !isMacro && !isUnset && !HasPlaceholder(value)
 }
 
-// isNamedSecret is [LooksLikeSecret] for an option, a parameter or a key of a config file.
+func isKeyName(name string) bool { return strings.HasSuffix(strings.ToLower(name), "key") }
+
+// isNamedSecret is [IsSecretVariable] for an option, a parameter or a key of a config file.
 func isNamedSecret(name, value string) bool {
-	_, notNumber := strconv.ParseFloat(value, 64)
-	if notNumber == nil || !mayBeSecret(value) || slices.Contains([]string{"none", "null"}, strings.ToLower(value)) {
+	switch {
+	case !mayBeSecret(value):
 		return false
+	case isNumber(value): // low_pass is a hyperparameter
+		return passwordNamePattern().MatchString(name)
 	}
-	return unambiguousNamePattern().MatchString(name) || (tokenPattern().MatchString(name+"="+value) && randomPattern().MatchString(value))
-}
-
-// likelyVariablePattern matches NAME=VALUE if the name is that of a password, or if the value looks like a key.
-var likelyVariablePattern = lazyregexp.New(`^\w*(?i:pass|pwd|secret|credential|auth)\w*=|^\w*(?i:token|key|cookie|dsn|pat)\w*=(.*` + mixed + `){2}`)
-
-// isDoubtful reports whether a variable that looks like a secret may well be none, as in CACHE_KEY=resnet50, or with a commit.
-func isDoubtful(name, value string) bool {
-	return !isNamedSecret(name, strings.Trim(value, `"'`)) && !likelyVariablePattern().MatchString(name+"="+value)
+	isToken := tokenPattern().MatchString(name+"="+value) && randomPattern().MatchString(value)
+	return hasSecretName(name) || isToken || (isKeyName(name) && looksRandom(value))
 }
 
 // MayNameSecret reports whether a text has a part of any name for which [SecretsInValue] finds a secret.
 func MayNameSecret(text string) bool {
 	text = strings.ToLower(text)
-	return slices.ContainsFunc([]string{"pass", "pwd", "secret", "key", "token"}, func(word string) bool { return strings.Contains(text, word) })
+	return slices.ContainsFunc([]string{"pass", "pw", "secret", "key", "token"}, func(word string) bool { return strings.Contains(text, word) })
 }
 
 // SecretsByForm returns the secrets that a text has, judged by their form alone.
-func SecretsByForm(text string) Secrets { return findForms(secretForms(), text) }
+func SecretsByForm(text string) Secrets { return secretsOfForms(secretForms(), text) }
 
-func findForms(forms []*regexp.Regexp, text string) (found Secrets) {
+func secretsOfForms(forms []*regexp.Regexp, text string) (found Secrets) {
+	for _, o := range findForms(forms, text) {
+		found = append(found, secret{prefix: o.prefix, value: text[o.from+len(o.prefix) : o.to]})
+	}
+	return found
+}
+
+func findForms(forms []*regexp.Regexp, text string) (found []occurrence) {
 	for _, form := range forms {
+		if fixed, _ := form.LiteralPrefix(); !strings.Contains(text, fixed) { // this is much faster for the many short fields of an answer
+			continue
+		}
 		for _, m := range form.FindAllStringSubmatchIndex(text, -1) {
 			prefix, value := text[m[0]:m[2]], text[m[2]:m[3]]
-			endsLongerWord := prefix == "" && m[0] > 0 && isWordByte(text[m[0]-1]) // as sk- does in task-…
+			endsLongerWord := prefix == "" && isInWord(text[:m[3]], m[0], m[3]) // as sk- does in task-…
 			if !endsLongerWord && !HasPlaceholder(value) {
-				found = append(found, secret{prefix: prefix, value: value})
+				found = append(found, occurrence{from: m[0], to: m[3], prefix: prefix})
 			}
 		}
 	}
@@ -130,20 +153,28 @@ var hardCodedForms = sync.OnceValue(func() (forms []*regexp.Regexp) {
 
 // SecretsInCode returns the secrets of a source file or a comment. Those have examples such as user:password@host, whose words must stay elsewhere.
 func SecretsInCode(text string) Secrets {
-	return append(SecretsByForm(text), findForms(hardCodedForms(), text)...).ExceptWords()
+	return append(SecretsByForm(text), secretsOfForms(hardCodedForms(), text)...).ExceptWords()
 }
 
 // SecretsInValue returns the secrets in the value of an option, a parameter or a key of a config file.
 func SecretsInValue(name, value string) Secrets {
 	if isNamedSecret(name, value) {
-		return Secrets{{name: name, prefix: name + "=", value: value, isWhole: true}}
+		return secret{name: name, prefix: name + "=", value: value, isWhole: true}.withShortValue()
 	}
 	return SecretsByForm(value)
 }
 
+// SecretsInVariedValue is [SecretsInValue] for one of several values. A search over words under a name such as forward_pass tries no passwords.
+func SecretsInVariedValue(name, value string) Secrets {
+	if shortNamePattern().MatchString(name) && !looksRandom(value) && (len(value) < minUniqueLength || isPlain(value)) {
+		return nil
+	}
+	return SecretsInValue(name, value)
+}
+
 // SecretsInCommand returns the secrets in a command line, or in one of its words.
 func SecretsInCommand(text string) Secrets {
-	return append(secretsAfterNames(text, isNamedSecret), SecretsByForm(text)...)
+	return append(secretsAfterNames(text), SecretsByForm(text)...)
 }
 
 // SecretsInRecordedCommand returns the secrets in the words of a command, which may begin with env and its variables.
@@ -160,29 +191,43 @@ func SecretsInRecordedCommand(words []string) (found Secrets) {
 	return found
 }
 
-// SecretsOf returns the secrets among the variables of env, and in the commands of a setup.
+// SecretsOf returns the private values of env and the text of a setup, with the secrets among them.
 func SecretsOf(env map[string]string, setup ...string) (found Secrets) {
-	for name, value := range env {
-		if LooksLikeSecret(name, value) {
-			found = append(found, secret{name: name, prefix: name + "=", value: value, isVariable: true, isDoubtful: isDoubtful(name, value)})
+	known := SecretsInCommand(strings.Join(setup, "\n"))
+	for _, name := range slices.Sorted(maps.Keys(env)) {
+		value := env[name]
+		variable := secret{name: name, prefix: name + "=", value: value, isVariable: true}
+		if IsSecretVariable(name, value) {
+			known = append(known, variable.withShortValue()...)
+		} else if IsPrivateValue(name, value) {
+			variable.scope, variable.isLocal = InFreeText, true
+			found = append(found, variable)
 		}
-		found = append(found, SecretsByForm(value)...)
+		known, found = append(known, SecretsInCommand(value)...), append(found, privateParts(name, value)...)
 	}
-	commands := strings.Join(setup, "\n")
-	isSecret := func(name, value string) bool {
-		isVariable := !strings.ContainsAny(name, ".-")
-		return isNamedSecret(name, value) || (isVariable && LooksLikeSecret(name, value))
+	for i, v := range known {
+		if mayBeResult := isKeyName(v.name) || !looksRandom(v.value); mayBeResult {
+			known[i].scope = max(v.scope, InOwnersView)
+		}
 	}
-	return slices.Concat(found, secretsAfterNames(commands, isSecret), SecretsByForm(commands))
+	var quoted []string // a worker hides the known secrets in what it quotes
+	for _, item := range setup {
+		quoted = append(quoted, known.For(InOwnersView).Hide(item))
+	}
+	return slices.Concat(known, found, privateSetup(setup), privateSetup(quoted))
 }
 
 // secretsAfterNames returns the secrets among the assignments and options of shell commands.
-func secretsAfterNames(text string, isSecret func(name, value string) bool) (found Secrets) {
+func secretsAfterNames(text string) (found Secrets) {
 	for _, m := range slices.Concat(assignmentPattern().FindAllStringSubmatch(text, -1), optionPattern().FindAllStringSubmatch(text, -1)) {
 		prefix, name, value := m[1], m[2], m[3]
+		isSecret := isNamedSecret
+		if isVariable := name == strings.ToUpper(name) && !strings.ContainsAny(name, ".-"); isVariable {
+			isSecret = IsSecretVariable
+		}
 		isComputed := strings.IndexAny(strings.TrimPrefix(value, `"`), "$`") == 0
 		if !isComputed && isSecret(name, strings.Trim(value, `"'`)) {
-			found = append(found, secret{name: name, prefix: prefix, value: value, isDoubtful: isDoubtful(name, value)})
+			found = append(found, secret{name: name, prefix: prefix, value: value}.withShortValue()...)
 		}
 	}
 	return found

@@ -1,16 +1,13 @@
 package command
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 
 	"swath/internal/lazyregexp"
-	"swath/sweeps"
 )
 
 // RedactedValue is the placeholder of a secret. No new sweep runs with it.
@@ -27,7 +24,7 @@ func WithoutNumbers(text string) string {
 	return placeholderPattern().ReplaceAllString(text, RedactedValue)
 }
 
-// Secrets are values that are not for others. secretrules.go finds them.
+// Secrets are values that are not for others. secretrules.go and privatetext.go find them, and hiding.go hides them.
 type Secrets []secret
 
 type secret struct {
@@ -35,20 +32,73 @@ type secret struct {
 	prefix string // the text before it, such as "HF_TOKEN=" or "://anna:"
 	value  string // in a shell command, with its quotes
 	number int    // distinguishes the secrets of varied values; 0 for others
+	scope  Scope  // the first in which it is hidden
 
 	isVariable bool // of env
-	isDoubtful bool // it may be an ordinary value, so it is hidden only after its prefix; see [Secrets.WithDoubtful]
 	isWhole    bool // it is all of a word or a value, which has no prefix
 	isLocal    bool // it is also an ordinary word, so it is hidden only after its prefix
+	isAnyForm  bool // it stands for all secrets of the known forms
 }
 
-// minUniqueLength is the length from which a secret does not occur by chance, so that it is hidden in any text.
-const minUniqueLength = 8
+// Scope is a kind of text. A false replacement does the most harm in the first, and each later one loses more.
+type Scope int
 
-func (v secret) unquoted() string { return strings.Trim(v.value, `"'`) }
+// The scopes, with what each loses in addition.
+const (
+	InResults    Scope = iota // names, parameters and metrics lose a value that is a secret by its own name or form
+	InOwnersView              // a displayed sweep file and a stored error lose the variables that are secrets by name or form
+	InFiles                   // artifacts, checkpoints and an owner's report lose private text that looks random
+	InFreeText                // what others get of logs, errors and notes loses all private text but plain words and paths
+)
+
+// For returns the secrets that a kind of text loses.
+func (s Secrets) For(scope Scope) Secrets {
+	return s.without(func(v secret) bool { return v.scope > scope })
+}
+
+// ForSource returns the secrets that code, a sweep file and a command lose. Those name their own secrets, and have short words for other reasons.
+func (s Secrets) ForSource() Secrets {
+	return s.For(InFiles).without(func(v secret) bool { return v.prefix == "" && len(v.value) < minUniqueLength })
+}
+
+// WithForms returns secrets that also hide any text of a known form, such as a token that only the worker's shell had.
+func (s Secrets) WithForms() Secrets { return append(slices.Clip(s), secret{isAnyForm: true}) }
+
+func (s Secrets) without(isDropped func(secret) bool) Secrets {
+	if !slices.ContainsFunc(s, isDropped) {
+		return s
+	}
+	return slices.DeleteFunc(slices.Clone(s), isDropped)
+}
+
+const (
+	minSecretLength = 4
+	// minUniqueLength is the length from which a secret does not occur by chance, so that it is hidden in any text.
+	minUniqueLength = 8
+)
+
+func (v secret) unquoted() string {
+	if v.prefix == "" || v.isVariable || v.isWhole {
+		return v.value
+	}
+	return strings.Trim(v.value, `"'`)
+}
 
 func (v secret) isUnique() bool {
-	return !v.isLocal && !v.isDoubtful && len(v.unquoted()) >= minUniqueLength
+	return !v.isLocal && (v.prefix == "" || len(v.unquoted()) >= minUniqueLength)
+}
+
+func (v secret) isSecretNumber() bool { return v.isWhole && isNumber(v.value) }
+
+// HasNumber reports whether a parameter's secret is a number, which no search of texts finds.
+func (s Secrets) HasNumber() bool { return slices.ContainsFunc(s, secret.isSecretNumber) }
+
+// withShortValue returns a secret that is known by its name. If it is too short to be unique, files and free text lose it as a whole word.
+func (v secret) withShortValue() Secrets {
+	if v.isUnique() {
+		return Secrets{v}
+	}
+	return Secrets{v, {value: v.unquoted(), scope: InFiles}}
 }
 
 func (v secret) placeholder() string {
@@ -74,9 +124,9 @@ func (s Secrets) Numbered(varied Secrets) (all Secrets) {
 	return all
 }
 
-// ExceptIn returns secrets that leave a public text alone. With METRIC_KEY=val_loss, others must still be able to query val_loss.
-func (s Secrets) ExceptIn(public string) Secrets {
-	return s.localIf(func(v secret) bool { return strings.Contains(public, v.unquoted()) })
+// ExceptIn returns secrets of which those from a scope on leave a public text alone. With METRIC_KEY=val_loss, others must still be able to query val_loss.
+func (s Secrets) ExceptIn(public string, from Scope) Secrets {
+	return s.localIf(func(v secret) bool { return v.scope >= from && strings.Contains(public, v.unquoted()) })
 }
 
 // ExceptWords returns secrets that leave ordinary words alone, such as a password that is "password". In code, hiding those would break identifiers.
@@ -92,118 +142,11 @@ func (s Secrets) localIf(isLocal func(secret) bool) Secrets {
 	return s
 }
 
-// WithDoubtful returns secrets that also hide doubtful values wherever they occur. That suits a sweep file, a command, a log and an error, which users
-// only read. In results and code, it would corrupt an ordinary value such as resnet50.
-func (s Secrets) WithDoubtful() Secrets {
-	s = slices.Clone(s)
-	for i := range s {
-		s[i].isDoubtful = false
-	}
-	return s
-}
-
-// DoubtfulExceptIn is [Secrets.ExceptIn] for the secrets that are probably none.
-func (s Secrets) DoubtfulExceptIn(public string) Secrets {
-	return s.localIf(func(v secret) bool { return v.isDoubtful && strings.Contains(public, v.unquoted()) })
-}
-
 // Without returns the secrets whose values the others lack.
 func (s Secrets) Without(others Secrets) Secrets {
-	return slices.DeleteFunc(slices.Clone(s), func(v secret) bool {
+	return s.without(func(v secret) bool {
 		return slices.ContainsFunc(others, func(other secret) bool { return other.unquoted() == v.unquoted() })
 	})
-}
-
-// Hide returns a text without the secrets.
-func (s Secrets) Hide(text string) string { return s.replace(text, secret.placeholder) }
-
-// HideInParams is [Secrets.Hide] for the strings among parameters.
-func (s Secrets) HideInParams(p sweeps.Params) sweeps.Params {
-	if len(s) == 0 {
-		return p
-	}
-	return mapStrings(p, s.Hide)
-}
-
-var jsonString = lazyregexp.New(`"(?:\\.|[^"\\])*"`)
-
-// HideInJSON is [Secrets.Hide] for the strings of a JSON text, whose escapes would disguise a secret.
-func (s Secrets) HideInJSON(text []byte) []byte {
-	if len(s) == 0 {
-		return text
-	}
-	return jsonString().ReplaceAllFunc(text, func(quoted []byte) []byte {
-		var plain string
-		if json.Unmarshal(quoted, &plain) != nil || s.Hide(plain) == plain {
-			return quoted
-		}
-		return sweeps.AppendJSON(nil, s.Hide(plain))
-	})
-}
-
-// HideInStream is [Secrets.Hide] for a piece of a stream. It holds back an end that may be the beginning of a secret.
-func (s Secrets) HideInStream(piece []byte) (shown, heldBack []byte) {
-	if len(s) == 0 {
-		return piece, nil
-	}
-	shown = []byte(s.Hide(string(piece)))
-	end := len(shown)
-	for _, v := range s {
-		value := []byte(v.unquoted())
-		for from := max(0, len(shown)-len(value)); from < end && v.isUnique(); from++ {
-			if bytes.HasPrefix(value, shown[from:]) {
-				end = from
-			}
-		}
-	}
-	return shown[:end:end], shown[end:]
-}
-
-var notInVariable = lazyregexp.New(`\W+`)
-
-// HideInCommand returns words of a recorded command or environment that refer to variables, instead of having the values of named secrets.
-func (s Secrets) HideInCommand(words []string) (hidden []string) {
-	s = s.WithDoubtful()
-	reference := func(v secret) string {
-		if v.name == "" {
-			return v.placeholder()
-		}
-		return "${envvar:" + strings.ToUpper(strings.Trim(notInVariable().ReplaceAllString(v.name, "_"), "_")) + "}"
-	}
-	for _, word := range words {
-		for _, v := range s {
-			if v.isVariable && strings.HasPrefix(word, v.prefix) { // the recorded value may differ, because its macros are expanded
-				word = v.prefix + reference(v)
-			}
-		}
-		hidden = append(hidden, s.replace(word, reference))
-	}
-	return hidden
-}
-
-// replace replaces the secrets after their prefixes. It also replaces them elsewhere, as in a comment or a log, unless they may occur by chance.
-func (s Secrets) replace(text string, replacement func(secret) string) string {
-	var present Secrets
-	for _, v := range s {
-		if v.isWhole && !v.isLocal && text == v.value {
-			return replacement(v)
-		}
-		if strings.Contains(text, v.unquoted()) {
-			present = append(present, v)
-		}
-	}
-	if present == nil {
-		return text
-	}
-	slices.SortStableFunc(present, func(a, b secret) int { return len(b.value) - len(a.value) }) // one secret may begin with another
-	var pairs []string
-	for _, v := range present {
-		pairs = append(pairs, v.prefix+v.value, v.prefix+replacement(v))
-		if v.isUnique() {
-			pairs = append(pairs, v.unquoted(), replacement(v))
-		}
-	}
-	return strings.NewReplacer(pairs...).Replace(text)
 }
 
 // Restore undoes [Secrets.Hide] of an earlier text that the user may have edited since. An unchanged line becomes the earlier one, and in other
@@ -212,7 +155,7 @@ func (s Secrets) Restore(text, before string) string {
 	if !HasPlaceholder(text) {
 		return text
 	}
-	s = slices.DeleteFunc(slices.Clone(s), func(v secret) bool { return !strings.Contains(before, v.unquoted()) })
+	s = s.without(func(v secret) bool { return !strings.Contains(before, v.unquoted()) })
 	originals := map[string][]string{} // by their hidden forms
 	for line := range strings.Lines(before) {
 		line = strings.TrimSpace(line) // a displayed file may have other line endings and indentation

@@ -64,6 +64,7 @@ func TestCorpus(t *testing.T) {
 					testutil.E2E(t)
 				}
 				f.verdict(t)
+				f.checkNoResultIsHidden(t)
 				compared["points of grids"] += f.grid(t)
 				compared["bands"] += f.bands(t)
 				compared["command lines"] += f.commands(t)
@@ -295,4 +296,15 @@ func close12(t *testing.T, got any, want json.RawMessage) bool {
 		return false
 	}
 	return g == w || math.Abs(g-w) <= 1e-12*math.Abs(w)
+}
+
+func (f asked) checkNoResultIsHidden(t *testing.T) {
+	t.Helper()
+	secrets := SecretsIn(f.source).WithForms()
+	for _, v := range fileValues(new(decoder).parseDocument(f.source)) {
+		isResult := v.key == "parameters" || v.key == "metric" || v.key == "name"
+		if isResult && (secrets.HideInAnswer(v.node.Value) != v.node.Value || secrets.HideInAnswer(v.name) != v.name) {
+			t.Errorf("others do not get %s: %s", v.name, v.node.Value)
+		}
+	}
 }

@@ -21,11 +21,22 @@ type Difference struct {
 // not matter.
 func Differences(before, after []byte) (out []Difference) {
 	a, b := topLevelValues(before), topLevelValues(after)
-	secrets := SecretsIn(before, after).WithDoubtful()
+	secrets := SecretsIn(before, after).For(command.InOwnersView)
 	for _, key := range keyNames {
 		out = appendDifferences(secrets, out, key, a[key], b[key])
 	}
 	return out
+}
+
+// ForOthers returns the difference without the values of env and the text of setup.
+func (d Difference) ForOthers() Difference {
+	key, name, _ := strings.Cut(d.Key, ".")
+	for _, value := range []*string{&d.OldValue, &d.NewValue} {
+		if isPrivateKey(key) && *value != "" && (name == "" || command.IsPrivateValue(name, *value)) {
+			*value = command.RedactedValue
+		}
+	}
+	return d
 }
 
 func appendDifferences(s command.Secrets, out []Difference, key string, a, b *yaml.Node) []Difference {

@@ -60,7 +60,7 @@ func valuesAt(place valuePlace, root *yaml.Node) (list []fileValue) {
 }
 
 func (v fileValue) isSecretVariable() bool {
-	return v.key == "env" && command.LooksLikeSecret(v.name, v.node.Value)
+	return v.key == "env" && command.IsSecretVariable(v.name, v.node.Value)
 }
 
 func (v fileValue) hide(secrets command.Secrets) string {
@@ -70,26 +70,39 @@ func (v fileValue) hide(secrets command.Secrets) string {
 	return secrets.Hide(v.node.Value)
 }
 
-// SecretsIn returns the secrets of sweep files.
-func SecretsIn(sources ...[]byte) command.Secrets { return secretsIn(sources, nil) }
+// isPrivate reports whether only the owner of the sweep gets the value.
+func (v fileValue) isPrivate() bool {
+	isPrivatePlace := v.key == "setup" || (v.key == "env" && command.IsPrivateValue(v.name, v.node.Value))
+	return isPrivatePlace && !isNull(v.node) && v.node.Value != ""
+}
 
-func secretsIn(sources [][]byte, more command.Secrets) command.Secrets {
+// SecretsIn returns the secrets and the private text of sweep files.
+func SecretsIn(sources ...[]byte) command.Secrets { return secretsIn(sources, nil, nil) }
+
+func secretsIn(sources [][]byte, inCode command.Secrets, added []*sweeps.Trial) command.Secrets {
 	var constant, varied command.Secrets
-	var public, constants []string // others need these names and values for their queries
+	var public, constants, commands []string // others need these names and values for their queries
+	addVaried := func(name, text string, found command.Secrets) {
+		varied = append(varied, found...)
+		public = append(public, name, found.Hide(text))
+	}
 	for _, source := range sources {
 		d := &decoder{}
+		var env []fileValue
+		var setup []string
 		for _, v := range fileValues(d.parseDocument(source)) {
 			switch text := v.node.Value; {
 			case v.key == "env":
-				constant = append(constant, command.SecretsOf(map[string]string{v.name: text})...)
+				env = append(env, v)
 			case v.key == "setup":
-				constant = append(constant, command.SecretsOf(nil, text)...)
+				setup = append(setup, text)
 			case v.key == "command":
 				constant = slices.Concat(constant, command.SecretsInValue(v.name, text), command.SecretsInCommand(text))
-			case v.isListed || slices.Contains([]string{"name", "metric", "metrics"}, v.key):
-				found := command.SecretsByForm(text)
-				varied = append(varied, found...)
-				public = append(public, v.name, found.Hide(text))
+				commands = append(commands, text)
+			case slices.Contains([]string{"name", "metric", "metrics"}, v.key):
+				addVaried(v.name, text, command.SecretsByForm(text))
+			case v.isListed:
+				addVaried(v.name, text, command.SecretsInVariedValue(v.name, text))
 			case v.key == "description":
 				constant = append(constant, command.SecretsInCode(text)...)
 			default:
@@ -97,33 +110,101 @@ func secretsIn(sources [][]byte, more command.Secrets) command.Secrets {
 				public, constants = append(public, v.name), append(constants, text)
 			}
 		}
+		variables := map[string]string{}
+		for _, v := range env {
+			if earlier, has := variables[v.name]; has { // the file names it again
+				constant = append(constant, command.SecretsOf(map[string]string{v.name: earlier})...)
+			}
+			variables[v.name] = v.node.Value
+		}
+		constant = append(constant, command.SecretsOf(variables, setup...)...)
 		for _, line := range d.lines {
 			if _, comment, has := strings.Cut(line, "#"); has {
 				constant = append(constant, command.SecretsInCode(comment)...)
 			}
 		}
 	}
-	return append(constant, more...).Numbered(varied).ExceptIn(strings.Join(public, "\n")).DoubtfulExceptIn(strings.Join(constants, "\n"))
+	for _, t := range added {
+		var params yaml.Node
+		_ = yaml.Unmarshal(t.Params.JSON(), &params) // JSON is YAML
+		for _, v := range valuesAt(valuePlace{key: "parameters"}, params.Content[0]) {
+			varied = append(varied, command.SecretsInVariedValue(v.name, v.node.Value).Without(constant)...)
+		}
+	}
+	return append(constant, inCode...).Numbered(varied).ExceptIn(strings.Join(public, "\n"), command.InResults).
+		ExceptIn(strings.Join(constants, "\n"), command.InOwnersView).ExceptIn(strings.Join(commands, "\n"), command.InFreeText)
 }
 
-// SecretsOf returns the secrets of all versions of a sweep's file, and those that were found in its code. The oldest version comes first,
-// so that an edit changes no placeholder's number.
-func SecretsOf(sw *sweeps.Sweep, inCode command.Secrets) command.Secrets {
+// SecretsOf returns the secrets of all versions of a sweep's file, those that were found in its code, and those of trials that a user has added.
+// The oldest version comes first, so that an edit changes no placeholder's number.
+func SecretsOf(sw *sweeps.Sweep, inCode command.Secrets, added ...*sweeps.Trial) command.Secrets {
 	var sources [][]byte
 	for _, v := range sw.Versions {
 		sources = append(sources, v.Source)
 	}
-	return secretsIn(append(sources, sw.Source), inCode)
+	return secretsIn(append(sources, sw.Source), inCode, added)
 }
 
-// RedactSecrets returns a sweep file for others to read: without its secrets.
-func RedactSecrets(source []byte) []byte { return HideInFile(source, SecretsIn(source)) }
-
-// HideInFile is [RedactSecrets] with all secrets of the file's sweep.
+// HideInFile returns a sweep file as its owner sees it, who may share the screen: without the secrets that a name or a form shows.
 func HideInFile(source []byte, secrets command.Secrets) []byte {
-	secrets = secrets.WithDoubtful()
+	return hideValues(source, secrets.For(command.InOwnersView))
+}
+
+func hideValues(source []byte, secrets command.Secrets) []byte {
 	shown := replaceValues(source, func(v fileValue) *yaml.Node { return withValue(v.node, v.hide(secrets)) })
 	return []byte(secrets.Hide(string(shown)))
+}
+
+// RedactSecrets returns a sweep file for others to read: without the values of env, the text of setup, and other secrets.
+func RedactSecrets(source []byte) []byte { return RedactSecretsOf(source, SecretsIn(source)) }
+
+// RedactSecretsOf is [RedactSecrets] with all secrets of the file's sweep.
+func RedactSecretsOf(source []byte, secrets command.Secrets) []byte {
+	// An alias gives one value several places. If one of them is a parameter's, the results show the value anyway.
+	type position struct{ line, column int }
+	isPublic := map[position]bool{}
+	for _, v := range fileValues(new(decoder).parseDocument(source)) {
+		if slices.Contains(keyNames, v.key) && !isPrivateKey(v.key) && v.key != "description" {
+			isPublic[position{v.node.Line, v.node.Column}] = true
+		}
+	}
+	shown := replaceValues(source, func(v fileValue) *yaml.Node {
+		if !v.isPrivate() || (isPublic[position{v.node.Line, v.node.Column}] && !v.isSecretVariable()) {
+			return nil
+		}
+		return withValue(v.node, command.RedactedValue)
+	})
+	return hideValues(withoutPrivateComments(shown), secrets.ForSource())
+}
+
+func isPrivateKey(key string) bool { return key == "env" || key == "setup" }
+
+// withoutPrivateComments removes the comments in env and setup, which often have an earlier value. Their values must be hidden already.
+func withoutPrivateComments(source []byte) []byte {
+	d := &decoder{}
+	root := d.parseDocument(source)
+	if root == nil || root.Style == yaml.FlowStyle {
+		return source
+	}
+	for i := 0; i+1 < len(root.Content); i += 2 {
+		if !isPrivateKey(root.Content[i].Value) {
+			continue
+		}
+		from, to := root.Content[i].Line-1, len(d.lines)
+		if i+2 < len(root.Content) {
+			to = root.Content[i+2].Line - 1
+		}
+		for i+2 < len(root.Content) && strings.HasPrefix(d.lines[to-1], "# ") { // it is about the next key
+			to--
+		}
+		for n := from; n < to; n++ {
+			if code, _, has := strings.Cut(d.lines[n], "#"); has {
+				d.lines[n] = strings.TrimRight(code, " \t")
+				source = []byte(strings.Join(d.lines, "\n"))
+			}
+		}
+	}
+	return source
 }
 
 // RestoreSecrets puts the values back that were hidden in the file of a sweep, with [SecretsOf].
@@ -131,31 +212,31 @@ func RestoreSecrets(source []byte, sw *sweeps.Sweep) []byte {
 	if !command.HasPlaceholder(string(source)) {
 		return source
 	}
-	variables, texts := map[valuePlace]*yaml.Node{}, map[valuePlace][]string{}
+	earlier, texts := map[valuePlace][]*yaml.Node{}, map[valuePlace][]string{}
 	for _, v := range fileValues(new(decoder).parseDocument(sw.Source)) {
-		texts[v.valuePlace] = append(texts[v.valuePlace], v.node.Value)
-		if v.isSecretVariable() {
-			variables[v.valuePlace] = v.node
-		}
+		earlier[v.valuePlace], texts[v.valuePlace] = append(earlier[v.valuePlace], v.node), append(texts[v.valuePlace], v.node.Value)
 	}
-	secrets := SecretsOf(sw, nil).WithDoubtful()
+	secrets := SecretsOf(sw, nil).For(command.InOwnersView)
 	restored := replaceValues(source, func(v fileValue) *yaml.Node {
-		if variable := variables[v.valuePlace]; variable != nil && v.node.Value == command.RedactedValue {
-			return variable
+		if nodes := earlier[v.valuePlace]; isPrivateKey(v.key) && v.node.Value == command.RedactedValue {
+			if len(nodes) == 0 || (v.key == "setup" && len(nodes) > 1) { // nothing tells which command it stands for
+				return nil
+			}
+			return nodes[len(nodes)-1]
 		}
 		return withValue(v.node, secrets.Restore(v.node.Value, strings.Join(texts[v.valuePlace], "\n")))
 	})
 	text := secrets.Restore(string(restored), string(sw.Source)) // for comments
 
 	// A value that the user has replaced must not return elsewhere, where nothing would hide it any longer.
-	return []byte(secrets.Without(SecretsIn([]byte(text))).ExceptIn(string(source)).Hide(text))
+	return []byte(secrets.Without(SecretsIn([]byte(text)).For(command.InOwnersView)).ExceptIn(string(source), command.InResults).Hide(text))
 }
 
 // checkNoPlaceholder keeps a displayed file from running.
 func (d *decoder) checkNoPlaceholder(key string, n *yaml.Node) {
 	for _, v := range valuesAt(valuePlace{key: key}, n) {
 		if command.HasPlaceholder(v.node.Value) {
-			d.submitErrorf(v.node, "a secret in %s was redacted when this file was displayed; hint: write its value in place of %s", key, command.RedactedValue)
+			d.submitErrorf(v.node, "private text in %s was redacted when this file was displayed; hint: write your own in place of %s", key, command.RedactedValue)
 		}
 	}
 }

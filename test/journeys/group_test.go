@@ -13,8 +13,9 @@ const groupSweep = `name: lr
 method: grid
 metric: {name: loss}
 parameters: {x: {values: [VALUES]}}
-env: {HF_TOKEN: hf_planted}
-command: [sh, -c, 'until test $0 -lt 5 -o -e ~/go; do sleep 0.1; done; echo $2 $HF_TOKEN; echo loss=$0', '${x}', --password, planted-too]
+env: {HF_TOKEN: hf_planted, PG_CONN: host=planted.example}
+setup: export MIRROR=planted-mirror
+command: [sh, -c, 'until test $0 -lt 5 -o -e ~/go; do sleep 0.1; done; echo $2 $HF_TOKEN $PG_CONN $MIRROR; echo $2 >$SWATH_CHECKPOINT_DIR/args.txt; echo loss=$0', '${x}', --password, planted-too]
 `
 
 // Two researchers share a coordinator as in the guide to a shared server. They use one name and one path, and then one of them leaves.
@@ -52,6 +53,8 @@ func TestAGroupSharesACoordinator(t *testing.T) {
 			t.Errorf("want a placeholder for each of Anna's secrets:\n%s", o.Transcript())
 		}
 	}
+	ben.ok("swath checkpoints get lr/best --out model && cat model/args.txt").WantStdout(t, "(left out)").WantStderr(t, "args.txt has (left out)")
+	anna.ok("swath checkpoints get lr/best --out model && cat model/args.txt").WantStdout(t, "planted-too")
 	ben.ok("! swath rm lr --yes")
 	ben.ok("swath pause 'l*'").WantStderr(t, "skipping 1 sweep")
 	ben.ok("swath resume 'l*'")

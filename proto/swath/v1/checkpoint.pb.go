@@ -348,8 +348,11 @@ func (x *ReadCheckpointRequest) GetOffset() int64 {
 
 // ReadCheckpointResponse is a piece of the file.
 type ReadCheckpointResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Data          []byte                 `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Data  []byte                 `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
+	// In the first message, a sentence for each file that is changed or left out because it has another user's secrets. If there is
+	// any, the data has another digest and size, and the coordinator verifies the checkpoint instead.
+	HiddenSecrets []string `protobuf:"bytes,2,rep,name=hidden_secrets,json=hiddenSecrets,proto3" json:"hidden_secrets,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -387,6 +390,13 @@ func (*ReadCheckpointResponse) Descriptor() ([]byte, []int) {
 func (x *ReadCheckpointResponse) GetData() []byte {
 	if x != nil {
 		return x.Data
+	}
+	return nil
+}
+
+func (x *ReadCheckpointResponse) GetHiddenSecrets() []string {
+	if x != nil {
+		return x.HiddenSecrets
 	}
 	return nil
 }
@@ -1164,9 +1174,10 @@ const file_swath_v1_checkpoint_proto_rawDesc = "" +
 	"\amessage\"[\n" +
 	"\x15ReadCheckpointRequest\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12\x16\n" +
-	"\x06offset\x18\x02 \x01(\x03R\x06offsetJ\x04\b\x03\x10\x04R\fknows_shared\",\n" +
+	"\x06offset\x18\x02 \x01(\x03R\x06offsetJ\x04\b\x03\x10\x04R\fknows_shared\"S\n" +
 	"\x16ReadCheckpointResponse\x12\x12\n" +
-	"\x04data\x18\x01 \x01(\fR\x04data\"D\n" +
+	"\x04data\x18\x01 \x01(\fR\x04data\x12%\n" +
+	"\x0ehidden_secrets\x18\x02 \x03(\tR\rhiddenSecrets\"D\n" +
 	"\x16ListCheckpointsRequest\x12\x14\n" +
 	"\x05sweep\x18\x01 \x01(\tR\x05sweep\x12\x14\n" +
 	"\x05trial\x18\x02 \x01(\tR\x05trial\"\x8b\x01\n" +
