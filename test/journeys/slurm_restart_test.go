@@ -66,6 +66,7 @@ func TestAttachedRunsRestartTheSlurmCoordinator(t *testing.T) {
 
 	// A pause outlasts the restart.
 	paused := startNight(first, "p")
+	first.await("test -s p.started") // a run ends at once if its sweep is paused without a running trial
 	first.ok("swath pause p")
 	killCoordinator("KILL", first, second) // either run may have restarted it
 	testutil.WaitUntil(t, "the run to follow its paused sweep again", func() bool {
