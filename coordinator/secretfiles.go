@@ -19,14 +19,21 @@ import (
 
 // secretsOfOutput returns the secrets to hide in a trial's log and files. Those of a reused trial come from another sweep.
 func (c *Coordinator) secretsOfOutput(ctx context.Context, t *sweeps.Trial) (command.Secrets, error) {
-	sw, err := c.store.Sweep(string(t.LatestAttempt().Sweep))
-	if isNotFound(err) { // a checkpoint outlasts the sweep that it was reused from, which had the same env and parameters
-		sw, err = c.store.Sweep(string(t.Sweep))
-	}
+	own, err := c.store.Sweep(string(t.Sweep))
 	if err != nil {
 		return nil, err
 	}
-	return c.SecretsToHide(ctx, sw), nil
+	origin, err := c.store.Sweep(string(t.LatestAttempt().Sweep))
+	if isNotFound(err) { // a checkpoint outlasts the sweep that it was reused from, which had the same env and parameters
+		origin = own
+	} else if err != nil {
+		return nil, err
+	}
+	secrets := c.SecretsToHide(ctx, origin)
+	if len(secrets) > 0 && MayReadSecrets(ctx, own.By) { // the user has written these values too
+		secrets = secrets.Without(c.SecretsOf(own))
+	}
+	return secrets, nil
 }
 
 // OpenArtifact opens an artifact as the context's user may see it.
@@ -44,10 +51,10 @@ func (c *Coordinator) OpenArtifact(ctx context.Context, trial sweeps.TrialKey, n
 		return f, err
 	}
 	content, err := io.ReadAll(io.LimitReader(f, command.MaxFilteredFile+1))
-	switch shown, mustBeLeftOut := secrets.HideInContent(content); {
+	switch shown, leftOutFor := secrets.HideInContent(content); {
 	case err != nil:
-	case mustBeLeftOut:
-		err = fmt.Errorf("%w: %s", sweeps.ErrForbidden, leftOutNote(name))
+	case leftOutFor != "":
+		err = fmt.Errorf("%w: %s", sweeps.ErrForbidden, leftOutNote(name, leftOutFor))
 	case !bytes.Equal(shown, content):
 		return struct {
 			io.ReadSeeker
@@ -62,8 +69,8 @@ func (c *Coordinator) OpenArtifact(ctx context.Context, trial sweeps.TrialKey, n
 	return f, err
 }
 
-func leftOutNote(name string) string {
-	return name + " is left out, because it is a binary file that has a secret of the sweep's owner"
+func leftOutNote(name, secret string) string {
+	return fmt.Sprintf("%s is left out, because it is a binary file that has %s; the sweep's owner can send it", name, secret)
 }
 
 // FilteredCheckpoint is a checkpoint for a reader who must not get all of it.
@@ -80,20 +87,34 @@ type replacedFile struct {
 	content []byte
 }
 
+// secretsOfCheckpoint returns the least that the context's user must lose through any trial that has a checkpoint.
+func (c *Coordinator) secretsOfCheckpoint(ctx context.Context, digest string) (least command.Secrets, err error) {
+	trials := c.Files.TrialsWithCheckpoint(digest)
+	if len(trials) == 0 {
+		return nil, fmt.Errorf("%w: no trial has the checkpoint %.12s", sweeps.ErrNotFound, digest)
+	}
+	for i, trial := range trials {
+		_, t, err := files.ReadRecords(c.store, trial)
+		if err != nil {
+			return nil, err
+		}
+		secrets, err := c.secretsOfOutput(ctx, t)
+		if err != nil {
+			return nil, err
+		}
+		if i == 0 || len(secrets) < len(least) {
+			least = secrets
+		}
+	}
+	return least, nil
+}
+
 // FilterCheckpoint returns nil if the context's user gets a checkpoint as it is stored.
 func (c *Coordinator) FilterCheckpoint(ctx context.Context, digest string) (*FilteredCheckpoint, error) {
 	if MayReadSecrets(ctx, "") {
 		return nil, nil
 	}
-	trial, found := c.Files.TrialWithCheckpoint(digest)
-	if !found {
-		return nil, fmt.Errorf("%w: no trial has the checkpoint %.12s", sweeps.ErrNotFound, digest)
-	}
-	_, t, err := files.ReadRecords(c.store, trial)
-	if err != nil {
-		return nil, err
-	}
-	secrets, err := c.secretsOfOutput(ctx, t)
+	secrets, err := c.secretsOfCheckpoint(ctx, digest)
 	if err != nil || len(secrets) == 0 {
 		return nil, err
 	}
@@ -106,11 +127,14 @@ func (c *Coordinator) FilterCheckpoint(ctx context.Context, digest string) (*Fil
 			return nil
 		}
 		content, err := io.ReadAll(entry)
-		name := strings.TrimPrefix(h.Name, files.CheckpointPrefix)
-		switch shown, mustBeLeftOut := secrets.HideInContent(content); {
-		case mustBeLeftOut:
-			k.replacements[h.Name] = replacedFile{h.Name + ".left-out.txt", []byte(leftOutNote(name) + "\n")}
-			k.Notes = append(k.Notes, leftOutNote(name))
+		name, isSaved := strings.CutPrefix(h.Name, files.CheckpointPrefix)
+		if !isSaved {
+			name = "the checkpoint's record of metrics"
+		}
+		switch shown, leftOutFor := secrets.HideInContent(content); {
+		case leftOutFor != "":
+			k.replacements[h.Name] = replacedFile{h.Name + ".left-out.txt", []byte(leftOutNote(name, leftOutFor) + "\n")}
+			k.Notes = append(k.Notes, leftOutNote(name, leftOutFor))
 		case !bytes.Equal(shown, content):
 			k.replacements[h.Name] = replacedFile{h.Name, shown}
 			k.Notes = append(k.Notes, fmt.Sprintf("%s has %s in place of a secret of the sweep's owner", name, command.RedactedValue))

@@ -198,6 +198,9 @@ func (s *Scanner) unknownMetricName(words string) string {
 
 // addDiscoveredName gives a metric a rule from this line on. An empty name is none.
 func (s *Scanner) addDiscoveredName(name string) {
+	if passwordName.MatchString(name) {
+		return
+	}
 	if name == "" {
 		return
 	}
@@ -315,3 +318,6 @@ func (s *Scanner) restoreState(p scanState) {
 		s.discovery.addName(name)
 	}
 }
+
+// passwordName matches the names under which a script may print a password that is a number. Everybody gets the metrics of a sweep.
+var passwordName = regexp.MustCompile(`(?i:passw(or)?d|passphrase|secret|api_?key)$|_(PASS|PWD?|TOKEN)$`)

@@ -249,7 +249,7 @@ func (a *commands) extractCheckpoint(ctx context.Context, cl *home.Client, k wir
 	}
 	err := fillEmptyDirectoryViaStaging(out, func(dir string) error {
 		err := bundle.Extract(read, k.Digest, dir, "")
-		if len(hiddenSecrets) == 0 || !errors.Is(err, bundle.ErrCorrupt) {
+		if len(hiddenSecrets) == 0 || !errors.Is(err, bundle.ErrOtherDigest) {
 			return err
 		}
 		for _, note := range hiddenSecrets { // such a copy has another digest, so the coordinator has verified the original

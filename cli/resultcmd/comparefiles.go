@@ -16,6 +16,7 @@ import (
 	"swath/cli/sweepfile"
 	"swath/results/analysis"
 	"swath/sweeps"
+	"swath/sweeps/command"
 	"swath/sweeps/spec"
 )
 
@@ -33,6 +34,9 @@ func (a *commands) changedFiles(ctx context.Context, cl *home.Client, set *query
 		changes = append(changes, code...)
 		secrets := spec.SecretsIn(first.Source, st.Source)
 		before, after := spec.HideInFile(first.Source, secrets), spec.HideInFile(st.Source, secrets)
+		if isOthers := command.HasPlaceholder(string(first.Source) + string(st.Source)); isOthers { // a placeholder would differ from each value
+			before, after = spec.RedactSecrets(first.Source), spec.RedactSecrets(st.Source)
+		}
 		name := filepath.Base(st.File)
 		if text := unifiedDiff(first.Name+"/"+filepath.Base(first.File), string(before), st.Name+"/"+name, string(after)); text != "" {
 			changes = append(changes, analysis.Change{Kind: "sweep_file", Sweep: st.Name, Path: name, Diff: text})

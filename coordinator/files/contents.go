@@ -73,19 +73,23 @@ func DamageError(digest string) error {
 	return fmt.Errorf("the checkpoint is damaged: its SHA-256 is not %.12s\nhint: check the disk that has it, or rerun the trial", digest)
 }
 
-// TrialWithCheckpoint returns a trial that has a checkpoint. Those that reuse or continue a trial have its checkpoint too.
-func (fs *Files) TrialWithCheckpoint(digest string) (trial sweeps.TrialKey, found bool) {
-	fs.blobs.mu.Lock()
-	defer fs.blobs.mu.Unlock()
-	for by, owned := range fs.blobs.owners {
+// TrialsWithCheckpoint returns the trials that have a checkpoint: the one that saved it, and those that reuse or continue that one.
+func (fs *Files) TrialsWithCheckpoint(digest string) []sweeps.TrialKey {
+	return fs.blobs.trialsWith(digest)
+}
+
+func (k *blobIndex) trialsWith(digest string) (trials []sweeps.TrialKey) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for by, owned := range k.owners {
 		if i := slices.Index(owned.digests, digest); i >= 0 && by.Index != ownsData {
 			if by.Index < 0 {
 				by.Index = owned.trials[i]
 			}
-			return by, true
+			trials = append(trials, by)
 		}
 	}
-	return trial, false
+	return trials
 }
 
 // BlobReader returns up to limit bytes of a blob from the offset on; none at the end.

@@ -119,7 +119,7 @@ func (d *datasetCache) get(ctx context.Context, c *coordinator.Coordinator, name
 	}
 	now := revisionOf(sw, annotations)
 	secrets := c.SecretsToHide(coordinator.ForSharing(ctx), sw)
-	key := fmt.Sprint(sw.ID, " ", len(secrets)) // the owner gets more of the errors and notes, if the sweep has private text
+	key := fmt.Sprint(sw.ID, " ", len(secrets) < len(c.SecretsOf(sw))) // the owner gets more of the errors and notes, if the sweep has private text
 	entry := d.entryFor(key)
 	entry.mu.Lock()
 	defer entry.mu.Unlock()

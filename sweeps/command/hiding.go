@@ -80,7 +80,10 @@ func (s Secrets) find(text string) (merged []occurrence) {
 }
 
 func (v secret) find(text string) (found []occurrence) {
-	if v.isAnyForm {
+	switch {
+	case v.isAnyForm && v.isInFile:
+		return findForms(secretForms(), text)
+	case v.isAnyForm:
 		return append(findForms(secretForms(), text), findRandomAtCuts(text)...)
 	}
 	value := v.unquoted()
@@ -95,13 +98,32 @@ func (v secret) find(text string) (found []occurrence) {
 		}
 		if v.isUnique() {
 			mayBePartOfWord := len(value) < minUniqueLength || isPlain(value)
-			add("", slices.DeleteFunc(indexAll(text, value), func(at []int) bool { return mayBePartOfWord && isInWord(text, at[0], at[1]) }))
+			needsName := v.isInFile && vocabularyPattern().MatchString(value) && !looksRandom(value)
+			add("", slices.DeleteFunc(indexAll(text, value), func(at []int) bool {
+				if needsName {
+					return !v.followsName(text[:at[0]])
+				}
+				return mayBePartOfWord && isInWord(text, at[0], at[1])
+			}))
 		}
 	}
 	if v.isUnique() && len(value) >= minUniqueLength {
 		add("", append(findEscaped(text, value), findCut(text, value)...))
 	}
 	return found
+}
+
+var (
+	// vocabularyPattern matches what a tokenizer or a table has for other reasons, such as the EMPTY of OPENAI_API_KEY=EMPTY.
+	vocabularyPattern = lazyregexp.New(`^(\p{L}+|\d{1,6})$`)
+	precedingName     = lazyregexp.New(`([\w-]+)["']?\s*[:=\x00]\s*["']?$`)
+)
+
+// followsName reports whether a text ends with the name of the secret or of a password, as a key or in an assignment.
+func (v secret) followsName(text string) bool {
+	const maxName = 80
+	m := precedingName().FindStringSubmatch(text[max(0, len(text)-maxName):])
+	return m != nil && (hasSecretName(m[1]) || strings.Contains(strings.ToLower(m[1]), strings.ToLower(strings.TrimLeft(v.name, "-"))))
 }
 
 func indexAll(text, part string) (places [][]int) {
@@ -160,9 +182,14 @@ func findEscaped(text, value string) [][]int {
 // ellipsis marks where swath has shortened a text. Workers do that to an error before the coordinator has it, and stored texts are short already.
 const ellipsis = "…"
 
+// cutsIn returns the places of the ellipses, with the spaces around those of [sweeps.BriefError].
+func cutsIn(text string) [][]int {
+	return append(indexAll(text, ellipsis), indexAll(text, " "+ellipsis+" ")...)
+}
+
 // findCut finds the beginning of a value before an ellipsis, and its end after one.
 func findCut(text, value string) (places [][]int) {
-	for _, at := range indexAll(text, ellipsis) {
+	for _, at := range cutsIn(text) {
 		for n := minSecretLength; n < len(value); n++ {
 			if strings.HasSuffix(text[:at[0]], value[:n]) {
 				places = append(places, []int{at[0] - n, at[0]})
@@ -175,20 +202,15 @@ func findCut(text, value string) (places [][]int) {
 	return places
 }
 
-var cutWord = lazyregexp.New(`[\w+/-]*…[\w+/-]*`)
-
 // findRandomAtCuts finds random text beside an ellipsis, where the cut may have removed what shows a token's form.
 func findRandomAtCuts(text string) (found []occurrence) {
-	if !strings.Contains(text, ellipsis) {
-		return nil
-	}
-	for _, at := range cutWord().FindAllStringIndex(text, -1) {
-		before, after, _ := strings.Cut(text[at[0]:at[1]], ellipsis)
-		if looksRandom(before) {
-			found = append(found, occurrence{from: at[0], to: at[0] + len(before)})
-		}
-		if looksRandom(after) {
-			found = append(found, occurrence{from: at[1] - len(after), to: at[1]})
+	isInToken := func(r rune) bool { return r < utf8.RuneSelf && (isWordByte(byte(r)) || strings.ContainsRune("+/-", r)) }
+	for _, at := range cutsIn(text) {
+		from, to := len(strings.TrimRightFunc(text[:at[0]], isInToken)), len(text)-len(strings.TrimLeftFunc(text[at[1]:], isInToken))
+		for _, o := range []occurrence{{from: from, to: at[0]}, {from: at[1], to: to}} {
+			if o.to-o.from >= minUniqueLength && looksRandom(text[o.from:o.to]) {
+				found = append(found, o)
+			}
 		}
 	}
 	return found
@@ -196,7 +218,8 @@ func findRandomAtCuts(text string) (found []occurrence) {
 
 // HideInParams hides the secrets that results lose.
 func (s Secrets) HideInParams(p sweeps.Params) sweeps.Params {
-	if s = s.For(InResults); len(s) == 0 {
+	s = s.For(InResults)
+	if len(s) == 0 {
 		return p
 	}
 	hidden := mapStrings(p, s.Hide)
@@ -264,20 +287,30 @@ const (
 )
 
 // HideInContent returns an artifact, or a file of a checkpoint, without the secrets. A binary file that has one must be left out, because a
-// replacement would corrupt it.
-func (s Secrets) HideInContent(content []byte) (shown []byte, mustBeLeftOut bool) {
-	s = s.For(InFiles)
+// replacement would corrupt it. leftOutFor then describes that secret.
+func (s Secrets) HideInContent(content []byte) (shown []byte, leftOutFor string) {
+	s = slices.Clone(s.For(InFiles))
+	for i := range s {
+		s[i].isInFile = true
+	}
 	switch isText := utf8.Valid(content) && !bytes.ContainsRune(content, 0); {
 	case isText && len(content) <= MaxFilteredFile:
-		return []byte(s.Hide(string(content))), false
+		return []byte(s.Hide(string(content))), ""
 	case len(content) > maxFilteredBinaryFile:
-		return content, false
+		return content, ""
 	}
 
 	// Weights would have short texts by chance.
 	texts := bytes.FieldsFunc(content, func(r rune) bool { return r == utf8.RuneError || (r != '\n' && !unicode.IsPrint(r)) })
 	texts = slices.DeleteFunc(texts, func(text []byte) bool { return len(text) < minUniqueLength })
-	return content, len(s.find(string(bytes.Join(texts, []byte("\x00 "))))) > 0
+	switch found := s.find(string(bytes.Join(texts, []byte("\x00 ")))); {
+	case len(found) == 0:
+		return content, ""
+	case found[0].secret.name == "":
+		return nil, "a secret"
+	default:
+		return nil, "the private value of " + found[0].secret.name
+	}
 }
 
 var notInVariable = lazyregexp.New(`\W+`)

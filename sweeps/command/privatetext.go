@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -18,6 +19,9 @@ var (
 	piecePattern    = lazyregexp.New(`[A-Z]?[a-z]+|[A-Z]+|\d+|.`)
 	syllablePattern = lazyregexp.New(`(?i)^(([^aeiouy]h?){0,3}[aeiouy]+)+([^aeiouy]h?){0,3}$`)
 	hexPattern      = lazyregexp.New(`^[\da-fA-F-]{20,}$`)
+
+	// labelNamePattern matches the names of variables whose values a model's files need, even if they look random.
+	labelNamePattern = lazyregexp.New(`(?i)(^|_)(rev|revision|commit|sha|version|model|name)$`)
 
 	setupSeparator = lazyregexp.New(`;|&&|\n| #`)
 )
@@ -50,7 +54,8 @@ func randomRuns(word string) []string {
 	}
 	isPath := strings.HasPrefix(word, "/")
 	return slices.DeleteFunc(runPattern().FindAllString(word, -1), func(run string) bool {
-		return !isRandomRun(run) || (isPath && len(run) < minRandomLength)
+		isUsualInPath := len(run) < minRandomLength || hexPattern().MatchString(run)
+		return !isRandomRun(run) || (isPath && isUsualInPath)
 	})
 }
 
@@ -66,25 +71,31 @@ func IsPrivateValue(name, value string) bool {
 	return !saysNothing || IsSecretVariable(name, value)
 }
 
-// privateParts returns what a script may print of a private text: all of it, a line, a word, the value of an assignment, or a random part.
+// privateParts returns what a script may print of a private text: all of it, a line, a word, or a part of a word.
 func privateParts(name, text string) (found Secrets) {
 	text = macroPattern().ReplaceAllString(text, " ")
 	parts := slices.AppendSeq([]string{text}, strings.Lines(text))
 	for word := range strings.FieldsSeq(text) {
+		if HasPlaceholder(text) { // the original text has given the words
+			break
+		}
 		if !strings.HasPrefix(word, "--") && strings.HasPrefix(word, "-") { // as in mysql -pVALUE
 			word = word[min(2, len(word)):]
 		}
 		_, value, _ := strings.Cut(word, "=")
 		word, value = strings.Trim(word, `"';,`), strings.Trim(value, `"';,`)
 		parts = append(append(parts, word, value), randomRuns(word)...)
+		if !isPlain(word) { // a script may parse it
+			parts = append(parts, strings.FieldsFunc(cmp.Or(value, word), func(r rune) bool { return strings.ContainsRune(`"',:;=@{}[]`, r) })...)
+		}
 	}
 	for _, part := range parts {
 		part = strings.TrimSpace(part)
-		if len(part) < minUniqueLength || isPlain(part) || HasPlaceholder(part) {
+		if len(part) < minUniqueLength || isPlain(part) || part == RedactedValue {
 			continue
 		}
 		scope := InFreeText
-		if !strings.ContainsAny(part, " \n") && looksRandom(part) {
+		if !strings.ContainsAny(part, " \n") && looksRandom(part) && !labelNamePattern().MatchString(name) {
 			scope = InFiles
 		}
 		found = append(found, secret{name: name, value: part, scope: scope})
@@ -94,20 +105,24 @@ func privateParts(name, text string) (found Secrets) {
 
 // privateSetup returns the parts of a setup, and its commands as a worker quotes them in a log and in an error.
 func privateSetup(setup []string) (found Secrets) {
-	commands := []string{strings.Join(setup, "; ")}
-	for _, item := range setup {
-		for line := range strings.Lines(item) {
-			commands = append(append(commands, line), setupSeparator().Split(line, -1)...)
-			for _, separator := range setupSeparator().FindAllStringIndex(line, -1) {
-				commands = append(commands, line[separator[1]:])
-			}
+	addQuoted := func(text string) {
+		if text != "" && text != RedactedValue {
+			found = append(found, secret{prefix: "+ ", value: text, scope: InFiles, isLocal: true},
+				secret{prefix: " ", value: "(" + text + ")", scope: InFiles, isLocal: true})
 		}
 	}
-	for _, text := range commands {
-		if text = strings.TrimSpace(text); text != "" && text != RedactedValue {
-			found = append(append(found, privateParts("", text)...),
-				secret{prefix: "+ ", value: text, scope: InFiles, isLocal: true},
-				secret{prefix: " ", value: "(" + text + ")", scope: InFiles, isLocal: true})
+	for _, item := range setup {
+		found = append(found, privateParts("", item)...)
+		for _, text := range setupSeparator().Split(item, -1) {
+			found = append(found, privateParts("", text)...)
+			addQuoted(strings.TrimSpace(text))
+		}
+		// A worker quotes the rest of an item at once, from the first command that it does not understand.
+		for _, separator := range append(setupSeparator().FindAllStringIndex(item, -1), []int{0, 0}) {
+			rest := strings.TrimSpace(item[separator[1]:])
+			line, _, _ := strings.Cut(rest, "\n")
+			addQuoted(rest)
+			addQuoted(line)
 		}
 	}
 	return found

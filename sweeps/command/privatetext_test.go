@@ -49,13 +49,32 @@ func TestWeightsAreNotLeftOut(t *testing.T) {
 	weights := make([]byte, maxFilteredBinaryFile)
 	for seed := range byte(8) {
 		_, _ = rand.NewChaCha8([32]byte{seed}).Read(weights)
-		if _, mustBeLeftOut := secrets.HideInContent(weights); mustBeLeftOut {
+		if _, leftOutFor := secrets.HideInContent(weights); leftOutFor != "" {
 			t.Errorf("the weights of seed %d are left out", seed)
 		}
 	}
 	for _, pickle := range []string{"\x80\x02X\t\x00\x00\x00Qq7Zr1Tt5q\x05", "\x80\x04\x8c%hf_aB3xaB3xaB3xaB3xaB3xaB3xaB3xaB3xZq\x94"} {
-		if _, mustBeLeftOut := secrets.HideInContent([]byte(pickle)); !mustBeLeftOut {
+		if _, leftOutFor := secrets.HideInContent([]byte(pickle)); leftOutFor == "" {
 			t.Errorf("%q stays", pickle)
 		}
+	}
+}
+
+func TestAModelsFilesKeepOrdinaryValues(t *testing.T) {
+	const commit = "607a30d783dfa663caf39e06633721c8d4cfcd7e"
+	secrets := SecretsOf(map[string]string{
+		"OPENAI_API_KEY": "EMPTY", "DB_PASSWORD": "password", "PIN_PASS": "1234", "REV": commit, "BASE": "/hub/gpt2/snapshots/" + commit, "MODEL": "EfficientNetV2B0",
+	}).WithForms()
+	for _, content := range []string{
+		`{"key": 2, "EMPTY": 3, "password": 4, "ing": 1234}`, "1234,1\n", "\x80\x0apassword\x15", "run 3fa85f64c0de1234…",
+		"\x00" + `{"revision": "` + commit + `"}`, `{"base": "/hub/gpt2/snapshots/` + commit + `", "arch": "EfficientNetV2B0"}`,
+	} {
+		if shown, leftOutFor := secrets.HideInContent([]byte(content)); string(shown) != content {
+			t.Errorf("%q becomes %q (%s)", content, shown, leftOutFor)
+		}
+	}
+	const want = `{"OPENAI_API_KEY": "(left out)", "pw": "(left out)", "pin_pass": (left out)}`
+	if shown, _ := secrets.HideInContent([]byte(`{"OPENAI_API_KEY": "EMPTY", "pw": "password", "pin_pass": 1234}`)); string(shown) != want {
+		t.Errorf("the arguments become %s", shown)
 	}
 }

@@ -18,7 +18,9 @@ import (
 
 var (
 	variableNamePattern = lazyregexp.New(`(?i)(sshpass|pgpass|_pwd|secret|credentials?|token)\d*$`)
-	specialTokenPattern = lazyregexp.New(`(?i)(^|_)(eos|bos|pad|unk|sep|cls|mask|start|stop|end|max|min|num)_token$`)
+	// hyperparameterPattern matches the names that end like those of secrets, but are common in training.
+	hyperparameterPattern = lazyregexp.New(`(?i)(^|[_.-])(eos|bos|pad|unk|sep|cls|mask|start|stop|end|max|min|num|n|` +
+		`first|second|last|forward|backward|low|high|band|single|multi|one|two)[_.-](token|pass)$`)
 
 	passwordNamePattern    = lazyregexp.New(`(?i)(passw(or)?d|passphrase)\d*$`)
 	shortNamePattern       = lazyregexp.New(`((?i:(^|[_.-])(pass|pw))|[a-z](Pass|Pw))\d*$`)
@@ -49,7 +51,7 @@ var secretForms = sync.OnceValue(func() (forms []*regexp.Regexp) {
 		// tokens of well-known services
 		`(hf_[A-Za-z\d]{20,})`, `(sk-[\w-]*[A-Za-z\d]{20}[\w-]*)`, `(gh[pousr]_\w{20,})`, `(github_pat_\w{20,})`, `(glpat-[\w-]{20,})`,
 		`(xox[a-z]-[\w-]{10,})`, `(AKIA[A-Z\d]{16})`, `(AIza[\w-]{35})`, `(wandb_v1_\w{20,})`, `(eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]+)`,
-		`PRIVATE KEY-----\s*([\s\w+/=\\]{31,}[\w+/=])`, `Bearer ([\w.+/=-]{16,})`,
+		`-----BEGIN [A-Z ]*PRIVATE KEY(?: BLOCK)?-----\s*([\s\w+/=\\]{31,}[\w+/=])`, `Bearer ([\w.+/=-]{16,})`,
 		// credentials in a URL
 		`://[^/\s:@]*:([^\s"'/{}<>$]+)(?:@|…)`, `://(\w{20,})@`, `\?` + queryKey + literal, `&` + queryKey + literal,
 		// connection strings
@@ -71,12 +73,13 @@ const queryKey = `(?i:(?:[\w-]*[_-])?(?:token|signature|password|api_?key)|sig)=
 
 // IsSecretVariable reports whether the name of a variable shows that its value gives access to something.
 func IsSecretVariable(name, value string) bool {
-	isSuggestive := variableNamePattern().MatchString(name) && !specialTokenPattern().MatchString(name)
+	isSuggestive := variableNamePattern().MatchString(name) && !hyperparameterPattern().MatchString(name)
 	return isNamedSecret(name, value) || (mayBeSecret(value) && (isSuggestive || hasSecretName(name)))
 }
 
 func hasSecretName(name string) bool {
-	return passwordNamePattern().MatchString(name) || shortNamePattern().MatchString(name) || unambiguousNamePattern().MatchString(name)
+	isShort := shortNamePattern().MatchString(name) && !hyperparameterPattern().MatchString(name)
+	return isShort || passwordNamePattern().MatchString(name) || unambiguousNamePattern().MatchString(name)
 }
 
 func isNumber(text string) bool {
@@ -94,6 +97,9 @@ func mayBeSecret(value string) bool {
 	return len(value) >= minSecretLength && !isBoolean(value) && !isMacro && !isUnset && !HasPlaceholder(value)
 }
 
+// minKeyLength keeps labels such as cache_key=bs32lr3e4 in the results.
+const minKeyLength = 12
+
 func isKeyName(name string) bool { return strings.HasSuffix(strings.ToLower(name), "key") }
 
 // isNamedSecret is [IsSecretVariable] for an option, a parameter or a key of a config file.
@@ -101,11 +107,11 @@ func isNamedSecret(name, value string) bool {
 	switch {
 	case !mayBeSecret(value):
 		return false
-	case isNumber(value): // low_pass is a hyperparameter
+	case isNumber(value): // pw may be a weight
 		return passwordNamePattern().MatchString(name)
 	}
 	isToken := tokenPattern().MatchString(name+"="+value) && randomPattern().MatchString(value)
-	return hasSecretName(name) || isToken || (isKeyName(name) && looksRandom(value))
+	return hasSecretName(name) || isToken || (isKeyName(name) && len(value) >= minKeyLength && looksRandom(value))
 }
 
 // MayNameSecret reports whether a text has a part of any name for which [SecretsInValue] finds a secret.
@@ -162,14 +168,6 @@ func SecretsInValue(name, value string) Secrets {
 		return secret{name: name, prefix: name + "=", value: value, isWhole: true}.withShortValue()
 	}
 	return SecretsByForm(value)
-}
-
-// SecretsInVariedValue is [SecretsInValue] for one of several values. A search over words under a name such as forward_pass tries no passwords.
-func SecretsInVariedValue(name, value string) Secrets {
-	if shortNamePattern().MatchString(name) && !looksRandom(value) && (len(value) < minUniqueLength || isPlain(value)) {
-		return nil
-	}
-	return SecretsInValue(name, value)
 }
 
 // SecretsInCommand returns the secrets in a command line, or in one of its words.

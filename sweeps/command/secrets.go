@@ -37,6 +37,7 @@ type secret struct {
 	isVariable bool // of env
 	isWhole    bool // it is all of a word or a value, which has no prefix
 	isLocal    bool // it is also an ordinary word, so it is hidden only after its prefix
+	isInFile   bool // the text is the content of a file, which swath never cuts, and which may be a vocabulary or a table
 	isAnyForm  bool // it stands for all secrets of the known forms
 }
 
@@ -98,7 +99,7 @@ func (v secret) withShortValue() Secrets {
 	if v.isUnique() {
 		return Secrets{v}
 	}
-	return Secrets{v, {value: v.unquoted(), scope: InFiles}}
+	return Secrets{v, {name: v.name, value: v.unquoted(), scope: InFiles}}
 }
 
 func (v secret) placeholder() string {
@@ -145,7 +146,7 @@ func (s Secrets) localIf(isLocal func(secret) bool) Secrets {
 // Without returns the secrets whose values the others lack.
 func (s Secrets) Without(others Secrets) Secrets {
 	return s.without(func(v secret) bool {
-		return slices.ContainsFunc(others, func(other secret) bool { return other.unquoted() == v.unquoted() })
+		return !v.isAnyForm && slices.ContainsFunc(others, func(other secret) bool { return other.unquoted() == v.unquoted() })
 	})
 }
 

@@ -28,6 +28,8 @@ setup:
   - 'curl -H "X-API-Key: Qq7Zr1Tt5Vv9" https://example.org/a'
 #  - sshpass -p battery ssh
   - make
+# - an earlier command
+
 # the search
 parameters:
   lr: {values: [1, 2]}
@@ -51,6 +53,8 @@ setup:
   - '(left out)'
 
   - "(left out)"
+
+
 # the search
 parameters:
   lr: {values: [1, 2]}
@@ -85,22 +89,23 @@ func TestARedactedSetupIsRestoredOnlyIfItIsUnambiguous(t *testing.T) {
 }
 
 func TestEachKindOfTextLosesWhatItMust(t *testing.T) {
-	secrets := SecretsIn([]byte(`env: {AUTH_MODE: standard, FORWARD_PASS: training, MODEL: bert-base-uncased, CLASS: GPT2LMHeadModel, DATA: /data/set2/train,
-  MAPS_ID: Qq7Zr1Tt5, DB_PASSWORD: 471108, EOS_TOKEN: <|endoftext|>, CACHE_KEY: Ww8Xy2Uu6, HF_TOKEN: Ee4Rr5Tt6}
+	secrets := SecretsIn([]byte(`env: {AUTH_MODE: standard, DB_PASS: training, FORWARD_PASS: backward, LOGIN: "{\"u\":\"a:tulip-garden\"}", MODEL: bert-base-uncased, CLASS: GPT2LMHeadModel, DATA: /data/set2/train,
+  MAPS_ID: Qq7Zr1Tt5, DB_PASSWORD: 471108, EOS_TOKEN: <|endoftext|>, CACHE_KEY: Ww8Xy2Uu6Ii3, HF_TOKEN: Ee4Rr5Tt6}
 setup: [make, 'pip install a && mysql -pYy3Kk9Ll0', sshpass -p hunter22 true]
+parameters: {db_pass: {value: hunter2}}
 `)).WithForms()
 	const never = command.InFreeText + 1
 	for text, from := range map[string]command.Scope{
-		"standard_v2": never, "standard": never, "training_loss": never, "0.471108": never, "/data/set2/train": never, "make": never,
+		"standard_v2": never, "standard": never, "training_loss": never, "0.471108": never, "/data/set2/train": never, "make": never, "backward": never,
 		"hf_" + strings.Repeat("aB3x", 8): command.InResults, "Ee4Rr5Tt6": command.InResults,
-		"training": command.InOwnersView, "Ww8Xy2Uu6": command.InOwnersView,
+		"training": command.InOwnersView, "Ww8Xy2Uu6Ii3": command.InOwnersView,
 		"Qq7Zr1Tt5": command.InFiles, "471108": command.InFiles, "Yy3Kk9Ll0": command.InFiles, "+ make": command.InFiles,
-		"failed (make; pip install a && mysql -pYy3Kk9Ll0; sshpass -p hunter22 true)": command.InFiles,
+		"a command (make)":  command.InFiles,
 		"bert-base-uncased": command.InFreeText, "GPT2LMHeadModel": command.InFreeText, "<|endoftext|>": command.InFreeText,
-		"hunter22": command.InFreeText, "pip install a": command.InFreeText,
+		"hunter22": command.InFreeText, "tulip-garden": command.InFreeText, "hunter2": command.InFiles, "pip install a": command.InFreeText,
 	} {
 		for scope := range never {
-			if shown := secrets.For(scope).Hide(text); (shown != text) != (scope >= from) {
+			if shown := secrets.For(scope).Hide(" " + text); (shown != " "+text) != (scope >= from) {
 				t.Errorf("in scope %d, %q becomes %q", scope, text, shown)
 			}
 		}
@@ -122,7 +127,7 @@ func TestPrivateTextIsHiddenHoweverItIsEscapedOrCut(t *testing.T) {
 			value, string(quoted), string(twice), fmt.Sprintf("%+q", value), shell.Quote(value), strings.ReplaceAll(url.QueryEscape(value), "+", "%20"),
 			strings.NewReplacer("é", `\u00e9`, "😀", `\ud83d\ude00`, "/", `\/`).Replace(string(quoted)),
 			strings.NewReplacer(`\`, `\\`, "'", `\'`, "\n", `\n`).Replace(value), "'" + strings.ReplaceAll(value, "'", `'"'"'`) + "'",
-			value[:7] + "…", "…" + strings.TrimSpace(value)[4:],
+			value[:7] + "…", "a … " + strings.TrimSpace(value)[4:], "…" + strings.TrimSpace(value)[4:],
 		} {
 			if shown := secrets.Hide("a: " + printed + ", b"); strings.ContainsAny(shown, "zqxkjwv") || !strings.HasSuffix(shown, ", b") {
 				t.Errorf("%q becomes %q", printed, shown)
@@ -133,7 +138,7 @@ func TestPrivateTextIsHiddenHoweverItIsEscapedOrCut(t *testing.T) {
 
 func TestSecretIsHiddenWhereverAStreamIsCut(t *testing.T) {
 	const key = "-----BEGIN PRIVATE KEY-----\nMIIEvQIBADANBgkqhkiG9w0BAQEFAASCBKcw\nggSjAgEAAoIBAQC7\n-----END PRIVATE KEY-----\n"
-	log := "token=Qq7Zr1Tt5Q and hf_" + strings.Repeat("aB3x", 8) + "\n" + key + "Qq"
+	log := "token=Qq7Zr1Tt5Q and hf_" + strings.Repeat("aB3x", 8) + "\n" + key + "loading shard 0 of the data on the first device\nQq"
 	secrets := SecretsIn([]byte("env: {A: Qq7Zr1Tt5Q}")).WithForms()
 	for _, padding := range []string{"", strings.Repeat("-", 16<<10-20)} { // a long line is not held back whole
 		log := strings.Replace(log, "\n", " "+padding+"\n", 1)
@@ -157,5 +162,22 @@ func TestAnExtensionsSecretIsKnown(t *testing.T) {
 	const want = `{"api_key":"(left out)","n":123456,"password":"(left out)"}{"api_key":"(left out 1)","db":{"password":"(left out 2)"},"password":"(left out)"}`
 	if got != want {
 		t.Errorf("others get %s", got)
+	}
+}
+
+func TestAPrivateKeySurvivesAnEdit(t *testing.T) {
+	source := []byte("env:\n  K: |\n    -----BEGIN PRIVATE KEY-----\n    MIIEvQIBADANBgkqhkiG9w0BAQEFAASCBKcw\n    ggSjAgEAAoIBAQC7\n    -----END PRIVATE KEY-----\n")
+	shown := ownersView(source)
+	if restored := RestoreSecrets(shown, &sweeps.Sweep{Source: source}); strings.Contains(string(shown), "MIIE") || len(Differences(source, restored)) > 0 {
+		t.Errorf("the file is shown as\n%s\nand restored as\n%s", shown, restored)
+	}
+}
+
+func TestAllLinesOfASetupAreHiddenInALog(t *testing.T) {
+	const rest = "cat >n <<EOF\nmachine example.org login anna password Qq7x\nEOF"
+	secrets := SecretsIn(fmt.Appendf(nil, "setup: %q", "export A=1\n"+rest+"\n"))
+	log := "+ export A=1\n+ " + secrets.For(command.InOwnersView).Hide(rest) + "\nstarting\n"
+	if got := secrets.Hide(log); got != "+ (left out)\n+ (left out)\nstarting\n" {
+		t.Errorf("the log becomes %q", got)
 	}
 }

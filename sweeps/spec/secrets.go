@@ -102,12 +102,12 @@ func secretsIn(sources [][]byte, inCode command.Secrets, added []*sweeps.Trial) 
 			case slices.Contains([]string{"name", "metric", "metrics"}, v.key):
 				addVaried(v.name, text, command.SecretsByForm(text))
 			case v.isListed:
-				addVaried(v.name, text, command.SecretsInVariedValue(v.name, text))
+				addVaried(v.name, text, command.SecretsInValue(v.name, text))
 			case v.key == "description":
 				constant = append(constant, command.SecretsInCode(text)...)
 			default:
-				constant = append(constant, command.SecretsInValue(v.name, text)...)
-				public, constants = append(public, v.name), append(constants, text)
+				found := command.SecretsInValue(v.name, text)
+				constant, public, constants = append(constant, found...), append(public, v.name), append(constants, found.Hide(text))
 			}
 		}
 		variables := map[string]string{}
@@ -128,7 +128,8 @@ func secretsIn(sources [][]byte, inCode command.Secrets, added []*sweeps.Trial) 
 		var params yaml.Node
 		_ = yaml.Unmarshal(t.Params.JSON(), &params) // JSON is YAML
 		for _, v := range valuesAt(valuePlace{key: "parameters"}, params.Content[0]) {
-			varied = append(varied, command.SecretsInVariedValue(v.name, v.node.Value).Without(constant)...)
+			found := command.SecretsInValue(v.name, v.node.Value)
+			varied, constants = append(varied, found.Without(constant)...), append(constants, found.Hide(v.node.Value))
 		}
 	}
 	return append(constant, inCode...).Numbered(varied).ExceptIn(strings.Join(public, "\n"), command.InResults).
@@ -194,8 +195,12 @@ func withoutPrivateComments(source []byte) []byte {
 		if i+2 < len(root.Content) {
 			to = root.Content[i+2].Line - 1
 		}
-		for i+2 < len(root.Content) && strings.HasPrefix(d.lines[to-1], "# ") { // it is about the next key
-			to--
+		heading := to
+		for heading > from && strings.HasPrefix(d.lines[heading-1], "#") {
+			heading--
+		}
+		if isAboutNextKey := i+2 < len(root.Content) && strings.TrimSpace(d.lines[max(heading-1, from)]) == ""; isAboutNextKey {
+			to = heading
 		}
 		for n := from; n < to; n++ {
 			if code, _, has := strings.Cut(d.lines[n], "#"); has {
@@ -218,11 +223,16 @@ func RestoreSecrets(source []byte, sw *sweeps.Sweep) []byte {
 	}
 	secrets := SecretsOf(sw, nil).For(command.InOwnersView)
 	restored := replaceValues(source, func(v fileValue) *yaml.Node {
-		if nodes := earlier[v.valuePlace]; isPrivateKey(v.key) && v.node.Value == command.RedactedValue {
+		nodes := earlier[v.valuePlace]
+		if isPrivateKey(v.key) && v.node.Value == command.RedactedValue {
 			if len(nodes) == 0 || (v.key == "setup" && len(nodes) > 1) { // nothing tells which command it stands for
 				return nil
 			}
 			return nodes[len(nodes)-1]
+		}
+		hidesSeveralLines := len(nodes) == 1 && strings.Count(v.node.Value, "\n") < strings.Count(nodes[0].Value, "\n") // as of a private key
+		if hidesSeveralLines && secrets.Hide(nodes[0].Value) == v.node.Value {
+			return nodes[0]
 		}
 		return withValue(v.node, secrets.Restore(v.node.Value, strings.Join(texts[v.valuePlace], "\n")))
 	})

@@ -235,6 +235,8 @@ parameters:
   model: {values: [hf_transformers_baseline_model, sk-learn-random-forest-classifier, task-abcdefghijklmnopqrstuvwxyz]}
   forward_pass: {values: [single, training]}
   batch_key: {value: sample_id2}
+  second_pass: {value: greedy}
+  cache_key: {values: [bs32lr3e4, bs64lr1e3]}
   secret: {value: data/secret.png}
 `
 	if shown := string(ownersView([]byte(source))); shown != source {

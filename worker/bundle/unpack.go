@@ -117,6 +117,9 @@ func unpackEntry(root *os.Root, r io.Reader, h *tar.Header, openFlags int) error
 // ErrCorrupt says that a bundle does not have the content that its digest names.
 var ErrCorrupt = errors.New("the checkpoint is damaged")
 
+// ErrOtherDigest is the [ErrCorrupt] of a bundle that was unpacked in full.
+var ErrOtherDigest = fmt.Errorf("%w", ErrCorrupt)
+
 // Extract is [Unpack] for a bundle that read writes, and verifies its digest. It unpacks while the bundle arrives, so a large model
 // needs its space only once. After an error, dir may have a part of the files.
 func Extract(read func(io.Writer) error, digest, dir, report string) error {
@@ -139,7 +142,11 @@ func Extract(read func(io.Writer) error, digest, dir, report string) error {
 			return readErr
 		}
 		if got := hex.EncodeToString(hash.Sum(nil)); got != digest {
-			return fmt.Errorf("%w: its SHA-256 is %.12s, and not %.12s", ErrCorrupt, got, digest)
+			kind := ErrCorrupt
+			if err == nil {
+				kind = ErrOtherDigest
+			}
+			return fmt.Errorf("%w: its SHA-256 is %.12s, and not %.12s", kind, got, digest)
 		}
 	}
 	r.CloseWithError(err)
