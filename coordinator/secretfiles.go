@@ -19,21 +19,26 @@ import (
 
 // secretsOfOutput returns the secrets to hide in a trial's log and files. Those of a reused trial come from another sweep.
 func (c *Coordinator) secretsOfOutput(ctx context.Context, t *sweeps.Trial) (command.Secrets, error) {
-	own, err := c.store.Sweep(string(t.Sweep))
+	sw, err := c.store.Sweep(string(t.LatestAttempt().Sweep))
 	if err != nil {
-		return nil, err
+		return nil, ignoreNotFound(err) // the output is gone too
 	}
-	origin, err := c.store.Sweep(string(t.LatestAttempt().Sweep))
-	if isNotFound(err) { // a checkpoint outlasts the sweep that it was reused from, which had the same env and parameters
-		origin = own
-	} else if err != nil {
-		return nil, err
+	return c.secretsUnknownToReader(ctx, sw)
+}
+
+// secretsUnknownToReader is [Coordinator.SecretsToHide] without the values that the user has written too, in a sweep that reuses this one's results.
+func (c *Coordinator) secretsUnknownToReader(ctx context.Context, sw *sweeps.Sweep) (command.Secrets, error) {
+	secrets := c.SecretsToHide(ctx, sw)
+	if len(secrets) == 0 {
+		return nil, nil
 	}
-	secrets := c.SecretsToHide(ctx, origin)
-	if len(secrets) > 0 && MayReadSecrets(ctx, own.By) { // the user has written these values too
-		secrets = secrets.Without(c.SecretsOf(own))
+	reusing, err := c.store.ReusingSweeps(sw.ID)
+	for _, id := range reusing {
+		if other, err := c.store.Sweep(string(id)); err == nil && MayReadSecrets(ctx, other.By) {
+			secrets = secrets.Without(c.SecretsOf(other))
+		}
 	}
-	return secrets, nil
+	return secrets, err
 }
 
 // OpenArtifact opens an artifact as the context's user may see it.
@@ -87,34 +92,20 @@ type replacedFile struct {
 	content []byte
 }
 
-// secretsOfCheckpoint returns the least that the context's user must lose through any trial that has a checkpoint.
-func (c *Coordinator) secretsOfCheckpoint(ctx context.Context, digest string) (least command.Secrets, err error) {
-	trials := c.Files.TrialsWithCheckpoint(digest)
-	if len(trials) == 0 {
-		return nil, fmt.Errorf("%w: no trial has the checkpoint %.12s", sweeps.ErrNotFound, digest)
-	}
-	for i, trial := range trials {
-		_, t, err := files.ReadRecords(c.store, trial)
-		if err != nil {
-			return nil, err
-		}
-		secrets, err := c.secretsOfOutput(ctx, t)
-		if err != nil {
-			return nil, err
-		}
-		if i == 0 || len(secrets) < len(least) {
-			least = secrets
-		}
-	}
-	return least, nil
-}
-
 // FilterCheckpoint returns nil if the context's user gets a checkpoint as it is stored.
 func (c *Coordinator) FilterCheckpoint(ctx context.Context, digest string) (*FilteredCheckpoint, error) {
 	if MayReadSecrets(ctx, "") {
 		return nil, nil
 	}
-	secrets, err := c.secretsOfCheckpoint(ctx, digest)
+	owner, found := c.Files.SweepWithCheckpoint(digest)
+	if !found {
+		return nil, fmt.Errorf("%w: no trial has the checkpoint %.12s", sweeps.ErrNotFound, digest)
+	}
+	sw, err := c.store.Sweep(string(owner))
+	if err != nil {
+		return nil, err
+	}
+	secrets, err := c.secretsUnknownToReader(ctx, sw)
 	if err != nil || len(secrets) == 0 {
 		return nil, err
 	}

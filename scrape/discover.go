@@ -320,4 +320,4 @@ func (s *Scanner) restoreState(p scanState) {
 }
 
 // passwordName matches the names under which a script may print a password that is a number. Everybody gets the metrics of a sweep.
-var passwordName = regexp.MustCompile(`(?i:passw(or)?d|passphrase|secret|api_?key)$|_(PASS|PWD?|TOKEN)$`)
+var passwordName = regexp.MustCompile(`(?i:passw(or)?d|passphrase|api_?key)$|^[A-Z_]*([A-Z_]PASS|_PWD?|TOKEN|SECRET)$`)

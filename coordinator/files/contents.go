@@ -73,23 +73,20 @@ func DamageError(digest string) error {
 	return fmt.Errorf("the checkpoint is damaged: its SHA-256 is not %.12s\nhint: check the disk that has it, or rerun the trial", digest)
 }
 
-// TrialsWithCheckpoint returns the trials that have a checkpoint: the one that saved it, and those that reuse or continue that one.
-func (fs *Files) TrialsWithCheckpoint(digest string) []sweeps.TrialKey {
-	return fs.blobs.trialsWith(digest)
+// SweepWithCheckpoint returns the sweep whose trial has saved a checkpoint.
+func (fs *Files) SweepWithCheckpoint(digest string) (sweeps.SweepID, bool) {
+	return fs.blobs.sweepWith(digest)
 }
 
-func (k *blobIndex) trialsWith(digest string) (trials []sweeps.TrialKey) {
+func (k *blobIndex) sweepWith(digest string) (sweeps.SweepID, bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for by, owned := range k.owners {
-		if i := slices.Index(owned.digests, digest); i >= 0 && by.Index != ownsData {
-			if by.Index < 0 {
-				by.Index = owned.trials[i]
-			}
-			trials = append(trials, by)
+		if by.Index != ownsData && slices.Contains(owned.digests, digest) {
+			return by.Sweep, true
 		}
 	}
-	return trials
+	return "", false
 }
 
 // BlobReader returns up to limit bytes of a blob from the offset on; none at the end.

@@ -57,11 +57,12 @@ func (s Secrets) find(text string) (merged []occurrence) {
 		return nil
 	}
 	var found []occurrence
+	cuts := cutsIn(text)
 	for _, v := range s {
 		if v.isWhole && !v.isLocal && text == v.value {
 			return []occurrence{{to: len(text), secret: v}}
 		}
-		found = append(found, v.find(text)...)
+		found = append(found, v.find(text, cuts)...)
 	}
 	start := func(o occurrence) int { return o.from + len(o.prefix) }
 	slices.SortStableFunc(found, func(a, b occurrence) int { return cmp.Or(start(a)-start(b), b.to-a.to) })
@@ -79,12 +80,12 @@ func (s Secrets) find(text string) (merged []occurrence) {
 	return merged
 }
 
-func (v secret) find(text string) (found []occurrence) {
+func (v secret) find(text string, cuts [][]int) (found []occurrence) {
 	switch {
 	case v.isAnyForm && v.isInFile:
 		return findForms(secretForms(), text)
 	case v.isAnyForm:
-		return append(findForms(secretForms(), text), findRandomAtCuts(text)...)
+		return append(findForms(secretForms(), text), findRandomAtCuts(text, cuts)...)
 	}
 	value := v.unquoted()
 	add := func(prefix string, places [][]int) {
@@ -108,18 +109,18 @@ func (v secret) find(text string) (found []occurrence) {
 		}
 	}
 	if v.isUnique() && len(value) >= minUniqueLength {
-		add("", append(findEscaped(text, value), findCut(text, value)...))
+		add("", append(findEscaped(text, value), findCut(text, value, cuts)...))
 	}
 	return found
 }
 
 var (
 	// vocabularyPattern matches what a tokenizer or a table has for other reasons, such as the EMPTY of OPENAI_API_KEY=EMPTY.
-	vocabularyPattern = lazyregexp.New(`^(\p{L}+|\d{1,6})$`)
-	precedingName     = lazyregexp.New(`([\w-]+)["']?\s*[:=\x00]\s*["']?$`)
+	vocabularyPattern = lazyregexp.New(`^(\p{L}{1,11}|\d{1,6})$`)
+	precedingName     = lazyregexp.New(`([\w-]+)["']?(?:\s*[:=,\x00]\s*| )["']?$`)
 )
 
-// followsName reports whether a text ends with the name of the secret or of a password, as a key or in an assignment.
+// followsName reports whether a text ends with the name of the secret or of a password, as a key, an option or in an assignment.
 func (v secret) followsName(text string) bool {
 	const maxName = 80
 	m := precedingName().FindStringSubmatch(text[max(0, len(text)-maxName):])
@@ -188,9 +189,11 @@ func cutsIn(text string) [][]int {
 }
 
 // findCut finds the beginning of a value before an ellipsis, and its end after one.
-func findCut(text, value string) (places [][]int) {
-	for _, at := range cutsIn(text) {
-		for n := minSecretLength; n < len(value); n++ {
+func findCut(text, value string, cuts [][]int) (places [][]int) {
+	for _, at := range cuts {
+		before, after := text[max(0, at[0]-minSecretLength):at[0]], text[at[1]:min(len(text), at[1]+minSecretLength)]
+		isNear := strings.Contains(value, before) || strings.Contains(value, after)
+		for n := minSecretLength; isNear && n < len(value); n++ {
 			if strings.HasSuffix(text[:at[0]], value[:n]) {
 				places = append(places, []int{at[0] - n, at[0]})
 			}
@@ -203,9 +206,9 @@ func findCut(text, value string) (places [][]int) {
 }
 
 // findRandomAtCuts finds random text beside an ellipsis, where the cut may have removed what shows a token's form.
-func findRandomAtCuts(text string) (found []occurrence) {
+func findRandomAtCuts(text string, cuts [][]int) (found []occurrence) {
 	isInToken := func(r rune) bool { return r < utf8.RuneSelf && (isWordByte(byte(r)) || strings.ContainsRune("+/-", r)) }
-	for _, at := range cutsIn(text) {
+	for _, at := range cuts {
 		from, to := len(strings.TrimRightFunc(text[:at[0]], isInToken)), len(text)-len(strings.TrimLeftFunc(text[at[1]:], isInToken))
 		for _, o := range []occurrence{{from: from, to: at[0]}, {from: at[1], to: to}} {
 			if o.to-o.from >= minUniqueLength && looksRandom(text[o.from:o.to]) {
@@ -302,7 +305,7 @@ func (s Secrets) HideInContent(content []byte) (shown []byte, leftOutFor string)
 
 	// Weights would have short texts by chance.
 	texts := bytes.FieldsFunc(content, func(r rune) bool { return r == utf8.RuneError || (r != '\n' && !unicode.IsPrint(r)) })
-	texts = slices.DeleteFunc(texts, func(text []byte) bool { return len(text) < minUniqueLength })
+	texts = slices.DeleteFunc(texts, func(text []byte) bool { return len(text) < minSecretLength })
 	switch found := s.find(string(bytes.Join(texts, []byte("\x00 ")))); {
 	case len(found) == 0:
 		return content, ""

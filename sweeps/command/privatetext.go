@@ -123,6 +123,9 @@ func privateSetup(setup []string) (found Secrets) {
 			line, _, _ := strings.Cut(rest, "\n")
 			addQuoted(rest)
 			addQuoted(line)
+			if len(line) >= minUniqueLength && line != RedactedValue { // an error ends with the last line of the log
+				found = append(found, secret{prefix: ": ", value: strings.TrimSpace(line), scope: InFiles, isLocal: true})
+			}
 		}
 	}
 	return found

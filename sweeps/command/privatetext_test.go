@@ -73,6 +73,11 @@ func TestAModelsFilesKeepOrdinaryValues(t *testing.T) {
 			t.Errorf("%q becomes %q (%s)", content, shown, leftOutFor)
 		}
 	}
+	for _, content := range []string{`["t", "--db_password", "password"]`, "\x80\x02X\x08\x00\x00\x00pin_passq\x05X\x04\x00\x00\x001234q\x06"} {
+		if shown, _ := secrets.HideInContent([]byte(content)); string(shown) == content {
+			t.Errorf("%q stays", content)
+		}
+	}
 	const want = `{"OPENAI_API_KEY": "(left out)", "pw": "(left out)", "pin_pass": (left out)}`
 	if shown, _ := secrets.HideInContent([]byte(`{"OPENAI_API_KEY": "EMPTY", "pw": "password", "pin_pass": 1234}`)); string(shown) != want {
 		t.Errorf("the arguments become %s", shown)

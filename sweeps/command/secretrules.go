@@ -20,7 +20,7 @@ var (
 	variableNamePattern = lazyregexp.New(`(?i)(sshpass|pgpass|_pwd|secret|credentials?|token)\d*$`)
 	// hyperparameterPattern matches the names that end like those of secrets, but are common in training.
 	hyperparameterPattern = lazyregexp.New(`(?i)(^|[_.-])(eos|bos|pad|unk|sep|cls|mask|start|stop|end|max|min|num|n|` +
-		`first|second|last|forward|backward|low|high|band|single|multi|one|two)[_.-](token|pass)$`)
+		`first|second|last|forward|backward|low|high|band|single|multi|one|two)[_.-]?(token|pass)$`)
 
 	passwordNamePattern    = lazyregexp.New(`(?i)(passw(or)?d|passphrase)\d*$`)
 	shortNamePattern       = lazyregexp.New(`((?i:(^|[_.-])(pass|pw))|[a-z](Pass|Pw))\d*$`)
@@ -168,6 +168,14 @@ func SecretsInValue(name, value string) Secrets {
 		return secret{name: name, prefix: name + "=", value: value, isWhole: true}.withShortValue()
 	}
 	return SecretsByForm(value)
+}
+
+// SecretsInVariedValue is [SecretsInValue] for one of several values. A search over words under a name such as opt_pass tries no passwords.
+func SecretsInVariedValue(name, value string) Secrets {
+	if shortNamePattern().MatchString(name) && isPlain(value) {
+		return nil
+	}
+	return SecretsInValue(name, value)
 }
 
 // SecretsInCommand returns the secrets in a command line, or in one of its words.

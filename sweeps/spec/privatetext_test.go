@@ -100,7 +100,7 @@ parameters: {db_pass: {value: hunter2}}
 		"hf_" + strings.Repeat("aB3x", 8): command.InResults, "Ee4Rr5Tt6": command.InResults,
 		"training": command.InOwnersView, "Ww8Xy2Uu6Ii3": command.InOwnersView,
 		"Qq7Zr1Tt5": command.InFiles, "471108": command.InFiles, "Yy3Kk9Ll0": command.InFiles, "+ make": command.InFiles,
-		"a command (make)":  command.InFiles,
+		"exit code 1: sshpass -p hunter22 true": command.InFiles, "a command (make)": command.InFiles,
 		"bert-base-uncased": command.InFreeText, "GPT2LMHeadModel": command.InFreeText, "<|endoftext|>": command.InFreeText,
 		"hunter22": command.InFreeText, "tulip-garden": command.InFreeText, "hunter2": command.InFiles, "pip install a": command.InFreeText,
 	} {

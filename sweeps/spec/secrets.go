@@ -102,7 +102,7 @@ func secretsIn(sources [][]byte, inCode command.Secrets, added []*sweeps.Trial) 
 			case slices.Contains([]string{"name", "metric", "metrics"}, v.key):
 				addVaried(v.name, text, command.SecretsByForm(text))
 			case v.isListed:
-				addVaried(v.name, text, command.SecretsInValue(v.name, text))
+				addVaried(v.name, text, command.SecretsInVariedValue(v.name, text))
 			case v.key == "description":
 				constant = append(constant, command.SecretsInCode(text)...)
 			default:
@@ -128,7 +128,7 @@ func secretsIn(sources [][]byte, inCode command.Secrets, added []*sweeps.Trial) 
 		var params yaml.Node
 		_ = yaml.Unmarshal(t.Params.JSON(), &params) // JSON is YAML
 		for _, v := range valuesAt(valuePlace{key: "parameters"}, params.Content[0]) {
-			found := command.SecretsInValue(v.name, v.node.Value)
+			found := command.SecretsInVariedValue(v.name, v.node.Value) // a trial with an added seed has the varied values too
 			varied, constants = append(varied, found.Without(constant)...), append(constants, found.Hide(v.node.Value))
 		}
 	}

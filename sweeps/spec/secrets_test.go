@@ -235,7 +235,8 @@ parameters:
   model: {values: [hf_transformers_baseline_model, sk-learn-random-forest-classifier, task-abcdefghijklmnopqrstuvwxyz]}
   forward_pass: {values: [single, training]}
   batch_key: {value: sample_id2}
-  second_pass: {value: greedy}
+  secondPass: {value: greedy}
+  opt_pass: {values: [inline, unroll]}
   cache_key: {values: [bs32lr3e4, bs64lr1e3]}
   secret: {value: data/secret.png}
 `
