@@ -76,7 +76,7 @@ func TestWhichEnvironmentWins(t *testing.T) {
 		"missing":     {worker: "base", missing: true, want: "base", warning: "does not have"},
 		"setup":       {worker: "base", setup: `export PATH="$PWD/other/bin:$PATH"`, missing: true, want: "other"},
 		"skipped":     {worker: "base", setup: "rm -r submitted && export NOTE=too", want: "submitted too"},
-		"setup fails": {worker: "base", setup: "source absent.sh", want: "submitted", warning: "failed (source absent.sh)"},
+		"setup fails": {worker: "base", setup: "source absent.sh", want: "submitted", warning: "a command (source absent.sh) did not succeed"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			files := map[string]string{"train.sh": "python", "s.yaml": oneShellTrial + "command: [sh, train.sh]\nsetup: '" + c.setup + "'"}
