@@ -576,7 +576,7 @@ test('a confirmation dialog closes when it no longer applies, and does not becom
 test('a warning that affects the results is above the best configuration and the leaderboard', async () => {
   const work = makeTempDir()
   const home = join(work, 'home')
-  // Each trial continues from the file that the previous one wrote.
+  // Each trial continues from the file that the previous one wrote. Without the empty outputs, swath may repair that.
   writeFileSync(
     join(work, 'train.sh'),
     'cat clf.pkl 2>/dev/null\necho saved $1 >clf.pkl\necho step=1 loss=9\necho step=2 loss=$1\n',
@@ -585,6 +585,7 @@ test('a warning that affects the results is above the best configuration and the
     join(work, 'shared.yaml'),
     `name: shared
 method: grid
+outputs: []
 metric: {name: loss, goal: minimize}
 program: train.sh
 command: [sh, "\${program}", "\${x}"]
