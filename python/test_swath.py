@@ -733,8 +733,13 @@ def square(x):
 
 square.register(int, lambda x: x * x)
 
+@functools.lru_cache(maxsize=None)
+def depth(n):
+    return n and 1 + depth(n - 1)
+
 def train(x):
     import mine
+    assert depth(3) == 3 and depth.cache_info().currsize == 4
     assert mine.Head is Head and mine.OTHER == 1
     swath.path("model.pkl").write_bytes(pickle.dumps(Model(x)))
     swath.checkpoint(swath.path("model.pkl"))

@@ -18,6 +18,7 @@ from typing import Any
 
 WARNING_PREFIX = "swath warning: "  # begins a line in a trial's log that the caller shows
 MAX_ITEMS = 20  # of a container; more would mean walking through data
+LRU_CACHE_TYPE: type = type(functools.lru_cache(id))
 MAX_VARIABLES = 2000
 MAX_HASHED_BYTES = 4 << 20  # of an array; hashing a larger one would slow down every trial
 INSTALL_DIRS = tuple(sysconfig.get_path(name) + os.sep for name in ("stdlib", "platstdlib", "purelib", "platlib"))
@@ -39,6 +40,8 @@ def reachable_variables(function: Any) -> Iterator[NameAndValue]:
 def _named_members(name: str, value: Any) -> list[NameAndValue]:
     if isinstance(value, functools.partial):
         return [(name, value.func), *((f"args[{i}]", v) for i, v in enumerate(value.args)), *value.keywords.items()]
+    if type(value) is LRU_CACHE_TYPE:
+        return [(name, vars(value)["__wrapped__"])]
     if isinstance(value, MethodType):
         return [("self", value.__self__), (name, value.__func__)]
     if isinstance(value, FunctionType):
@@ -179,6 +182,11 @@ def range_in_grid_error_message(parameters: Sequence[str]) -> str:
         f"a call without trials= runs every combination, and cannot enumerate the range of {', '.join(parameters)}\n"
         "hint: pass the number of trials, such as trials=50, or list the values"
     )
+
+
+def with_lru_cache(function: Any, parameters: dict[str, Any]) -> Any:
+    """Give a function an empty cache, as `functools.lru_cache` did in the caller."""
+    return functools.lru_cache(**parameters)(function)
 
 
 def register_all(singledispatch_function: Any, registry: dict[type, Any]) -> None:
