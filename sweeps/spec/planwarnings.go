@@ -109,7 +109,7 @@ func (p *Plan) includeWarning(item *Plan) *FileError {
 	if p.isSampled || len(p.spec.Space.derivedParams) == 0 {
 		return nil
 	}
-	for i := range min(item.size, maxCounted) {
+	for i := range min(item.size, max(1, maxCounted/int64(len(p.subplans)))) {
 		if _, err := p.includedTrialAt(item.shift + i); errors.Is(err, errOnlyDerivedDiffers) {
 			return p.spec.errorAt(item.spec.positions.keys["include"], "include skips a configuration that differs from an earlier one only in a derived value; hint: replace the expr with values and zip, or run the configuration as a separate sweep")
 		}
