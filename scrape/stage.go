@@ -14,6 +14,8 @@ type stage struct {
 	Step  int64   `json:"step,omitempty"`
 	// Test numbers the last line that announced a test. It is 0 if the training has advanced since.
 	Test int `json:"test,omitempty"`
+	// FollowsOption says that the second epoch that was printed is lower than the first, which was therefore a setting.
+	FollowsOption bool `json:"follows_option,omitempty"`
 }
 
 func (s stage) isKnown() bool { return s.Epoch > 0 || s.Step > 0 }
@@ -26,6 +28,7 @@ func (s stage) isAfter(o stage) bool {
 func (p *scanState) updateStage(line []byte, epoch float64) {
 	now := p.Stage
 	if now.Epoch != epoch {
+		now.FollowsOption = now.FollowsOption || (p.Epochs == 1 && epoch > 0 && epoch < now.Epoch)
 		if math.Ceil(epoch) > math.Ceil(now.Epoch) {
 			p.Epochs++
 		}

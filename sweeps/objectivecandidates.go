@@ -48,7 +48,7 @@ func (list ObjectiveCandidates) LikelyName(objective string) string {
 // Rule returns the rule that records the candidate as a metric.
 func (r ObjectiveCandidate) Rule(metric string) MetricRule {
 	if r.Read == "" {
-		return MetricRule{Name: metric, Last: r.Last, Confirmed: !r.Last}
+		return MetricRule{Name: metric, Last: r.Last, Mean: r.Mean, Confirmed: !r.Last}
 	}
 	return MetricRule{Name: metric, Pattern: ReadTemplateToPattern(r.Read), Last: r.Last, Mean: r.Mean}
 }
@@ -58,15 +58,18 @@ func (r ObjectiveCandidate) SweepFileEntry(metric string) string {
 	if r.Name != "" {
 		return "set metric.name to " + QuoteIfNeeded(r.Name)
 	}
-	if r.Read == "" {
-		return fmt.Sprintf("metrics: [{name: %s, last: %t}]", QuoteIfNeeded(metric), r.Last)
-	}
 	counts := ""
 	switch {
 	case r.Last:
 		counts = ", last: true"
 	case r.Mean:
 		counts = ", mean: true"
+	}
+	if r.Read == "" && !r.Last {
+		counts += ", last: false"
+	}
+	if r.Read == "" {
+		return fmt.Sprintf("metrics: [{name: %s%s}]", QuoteIfNeeded(metric), counts)
 	}
 	return fmt.Sprintf("metrics: [{name: %s, read: %s%s}]", QuoteIfNeeded(metric), QuoteIfNeeded(r.Read), counts)
 }

@@ -41,6 +41,9 @@ func AmbiguityText(sweep, objective string, derived bool, candidates sweeps.Obje
 		if candidate.Mean {
 			description += ", the mean"
 		}
+		if candidate.Mean && candidate.Read == "" {
+			description += " of each fold's last value"
+		}
 		if candidate.Recorded && candidate.Read+candidate.Name != "" {
 			description += ", recorded"
 		}

@@ -127,7 +127,7 @@ func (d *decoder) decodeObjectiveRule(s *Spec, n *yaml.Node) {
 	earlierDerived := d.derivedMetrics[:max(len(d.derivedMetrics)-1, 0)]
 	isDefined := s.Metrics[i].Pattern != "" || slices.ContainsFunc(earlierDerived, func(m *derivedMetric) bool { return m.name == rule.Name })
 	isDefinedTwice := isDefined && valueOf(entries, "expr") != nil
-	isAggregatedTwice := !s.Metrics[i].Aggregation().UsesBestValue() && !rule.Aggregation().UsesBestValue()
+	isAggregatedTwice := !s.Metrics[i].Aggregation().UsesBestValue() && !rule.Aggregation().UsesBestValue() && !(rule.Mean && s.Metrics[i].Mean)
 	switch {
 	case isDefinedTwice || isAggregatedTwice:
 		d.errorf(n, "metric %q has a rule under both metric and metrics; hint: keep one", rule.Name)

@@ -68,7 +68,7 @@ func (t *Trial) missingMetricHint() (hint sweeps.Hint) {
 		fmt.Sprintf("metric: {name: %s, goal: %s}", quoteYAML(o.Name), o.Goal)))
 }
 
-// ambiguousMetricHint returns a warning if the name of a metric matches several values of a table or a document. The objective comes first.
+// ambiguousMetricHint returns a warning if a metric that the sweep file names matches several values of a table or a document. The objective comes first.
 func (t *Trial) ambiguousMetricHint() sweeps.Hint {
 	if !t.ReadPosition.Has(t.Task.Objective) { // that matters more
 		return sweeps.Hint{}
@@ -77,15 +77,10 @@ func (t *Trial) ambiguousMetricHint() sweeps.Hint {
 	for _, rule := range t.Task.Metrics {
 		named = append(named, rule.Name)
 	}
-	for _, metric := range slices.Concat(named, slices.Sorted(maps.Keys(t.ReadPosition.Sources))) {
-		hint := logmetrics.AmbiguityHint(metric, t.ReadPosition.Sources[metric])
-		if hint.Text == "" {
-			continue
+	for _, metric := range named { // no result depends on one that only `metrics: all` has found
+		if hint := logmetrics.AmbiguityHint(metric, t.ReadPosition.Sources[metric]); hint.Text != "" {
+			return hint
 		}
-		if !slices.Contains(named, metric) { // `metrics: all` found it, so no result depends on it
-			hint.Kind = sweeps.WarnRemark
-		}
-		return hint
 	}
 	return sweeps.Hint{}
 }
