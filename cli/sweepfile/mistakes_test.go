@@ -28,7 +28,6 @@ func TestOnlyAProofInTheScriptRefusesASweep(t *testing.T) {
 		{parser + parse, program, "dropout: {min: 0, max: 1}", "min: 0.0, max: 1.0"},
 		{norm("choices=['no', 'batch']", ""), program, "norm: {values: [no, batch]}", `expects "no" for norm, but gets "False"`},
 		{norm("type=str", "a.norm == 'no'"), program, "norm: {value: no}", `write "no" with the quotes`},
-		{norm("", "a.norm != '3.10'"), program, "norm: {values: [3.9, 3.10]}", `but gets "3.1"`},
 
 		{norm("type=str", "a.norm == 'no'"), program, "norm: {values: ['no', batch]}", ""},
 		{norm("type=str", "a.norm == 'no' or a.norm == 'False'"), program, "norm: {values: [no, batch]}", ""},

@@ -2,10 +2,14 @@ package sweepfile
 
 import (
 	"bytes"
+	"regexp"
+	"slices"
 	"strings"
 
 	"swath/cli/app"
+	"swath/internal/lazyregexp"
 	"swath/sweeps"
+	"swath/sweeps/command"
 	"swath/sweeps/spec"
 )
 
@@ -47,8 +51,37 @@ func resolve(file string, written []byte, opt Options) (r resolution, err error)
 	if !bytes.Equal(r.Source, withoutGoal) && r.Spec.Objective.Goal == sweeps.Maximize {
 		r.sourceWithoutGoal = withoutGoal
 	}
-	return r, r.setWorkDir(opt)
+	if err := r.setWorkDir(opt); err != nil || opt.hidesFiles {
+		return r, err
+	}
+	if quoted := r.withQuotedVersions(); !bytes.Equal(quoted, r.Source) {
+		r.Source, r.warnings = quoted, slices.Concat(includeWarnings, lineWarnings)
+		return r, r.parse(isRequest)
+	}
+	return r, nil
 }
+
+// withQuotedVersions returns the file in which a string option gets 1.10 as it is written, as it does from --vary. A value stays a number if
+// the script converts it, or if the file computes with it.
+func (f *File) withQuotedVersions() []byte {
+	source := f.Source
+	if f.Spec.Trainer != "" || !mayHaveVersion().Match(source) {
+		return source
+	}
+	for _, p := range f.Spec.Space.Parameters() {
+		if kind := f.script().ValueKind(p.Name, nil); kind != command.DeclaredString && kind != command.UntypedString {
+			continue
+		}
+		conversion := regexp.MustCompile(`(float|eval)\([^()\n]*\b` + regexp.QuoteMeta(strings.ReplaceAll(p.Name, "-", "_")) + `\b`)
+		quoted := spec.WithQuotedVersions(source, p.Name)
+		if _, err := spec.Parse(quoted, f.Path); err == nil && !conversion.MatchString(f.Program().Text()) {
+			source = quoted
+		}
+	}
+	return source
+}
+
+var mayHaveVersion = lazyregexp.New(`\.\d+0\b`)
 
 // applyFlags writes the values of the flags into Source.
 func (r *resolution) applyFlags(opt Options) (err error) {
