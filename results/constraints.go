@@ -46,8 +46,13 @@ const violationsColumn = "violations"
 // violationsField lists the violated constraints of a trial.
 var violationsField = asShadowable(field{name: breaksColumn, kind: text, get: func(c Cursor) value { return textValue(strings.Join(c.violatedConstraints(), ", ")) }})
 
-// violatedConstraints names the constraints that the trial violates.
-func (c Cursor) violatedConstraints() []string { return c.violationsOf(c.objectives.MetricConstraints) }
+// violatedConstraints names the constraints of its own sweep that the trial violates.
+func (c Cursor) violatedConstraints() []string {
+	if c.source != nil && c.source.File != nil {
+		return c.violationsOf(c.source.File.MetricConstraints)
+	}
+	return c.violationsOf(c.objectives.MetricConstraints)
+}
 
 func (c Cursor) violationsOf(constraints sweeps.MetricConstraints) []string {
 	if len(constraints) == 0 {

@@ -27,6 +27,7 @@ type Fields struct {
 	isMultiSweep        bool                     // the rows are of several sweeps
 	edits               []int64                  // see Source
 	constraints         sweeps.MetricConstraints // the metric constraints
+	constraintsDiffer   bool                     // among several sweeps, so that only a filter that names the violations applies them
 	hasAnnotations      bool                     // some trials have tags or notes
 }
 

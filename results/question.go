@@ -102,7 +102,7 @@ func (q Question) compile(a *Answer) (found query, groups *grouping, err error) 
 // declaredFields returns the names in the files of sweeps.
 func declaredFields(files ...*spec.Spec) Fields {
 	objectives := ObjectivesOf(files...)
-	f := Fields{isMultiSweep: len(files) > 1, constraints: objectives.MetricConstraints}
+	f := Fields{isMultiSweep: len(files) > 1, constraints: objectives.MetricConstraints, constraintsDiffer: ConstraintMismatchNote(files...) != ""}
 	for _, file := range files {
 		for _, p := range file.Space.Parameters() {
 			f.AddParam(p.Name)

@@ -156,7 +156,7 @@ func (f *Fields) visibleBuiltinField(name string) (field, bool) {
 	switch {
 	case name == fileVersion && len(f.edits) > 0:
 		resolved, ok = f.versionField(), true
-	case (name == breaksColumn || name == violationsColumn) && len(f.constraints) > 0:
+	case (name == breaksColumn && len(f.constraints) > 0) || (name == violationsColumn && (len(f.constraints) > 0 || f.constraintsDiffer)):
 		resolved, ok = violationsField, true
 		resolved.name = name
 	case name == trialID:

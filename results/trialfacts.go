@@ -78,7 +78,7 @@ func (d *Dataset) trialFacts() ([]Data, error) {
 			kind = kindShort
 		}
 		// Its own sweep's constraints count, even beside sweeps that have others.
-		isEligible := !hasDiverged && kind != kindFailed && kind != kindCancelled && len(c.violationsOf(c.source.File.MetricConstraints)) == 0
+		isEligible := !hasDiverged && kind != kindFailed && kind != kindCancelled && len(c.violatedConstraints()) == 0
 		kinds = append(kinds, float64(kind))
 		eligible = append(eligible, float64(boolValue(isEligible).bits))
 		configurations = append(configurations, hashConfiguration(c))
@@ -117,14 +117,18 @@ func (c Cursor) budget() float64 {
 	return c.value(columns.Key{Space: columns.Param, Name: c.source.File.Budget.Parameter}).floatOrNaN()
 }
 
-// fullBudgets returns the largest budget with which a trial of each multi-fidelity search has finished.
+func (c Cursor) isExtension() bool {
+	return sweeps.ParseOriginKind(c.value(columns.Key{Name: columns.Origin}).str).Extends()
+}
+
+// fullBudgets returns the largest budget with which each multi-fidelity search has finished a trial of its own.
 func (d *Dataset) fullBudgets() (map[*Source]float64, error) {
 	full := map[*Source]float64{}
 	if !slices.ContainsFunc(d.objectives.files, func(file *spec.Spec) bool { return file.Budget != nil }) {
 		return full, nil
 	}
 	return full, d.scan(nil, nil, func(c Cursor, _ columns.Place) bool {
-		if c.budget() > full[c.source] && c.kind(false) == kindFinished {
+		if c.budget() > full[c.source] && c.kind(false) == kindFinished && !c.isExtension() {
 			full[c.source] = c.budget()
 		}
 		return true

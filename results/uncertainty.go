@@ -144,8 +144,8 @@ func formatMeansAndUncertainties(means, uncertainties []float64, digits int) (te
 	return texts, halves
 }
 
-// decimalsOfMeans returns the decimals for a column of means. Different means look different, unless the difference is smaller than
-// the uncertainties show. The largest mean gets up to two more decimals to reach the given number of significant digits.
+// decimalsOfMeans returns the decimals for a column of means. Different means look different, however wide their intervals.
+// The largest mean gets up to two more decimals to reach the given number of significant digits.
 func decimalsOfMeans(means, uncertainties []float64, digits int) int {
 	values := make([]value, len(means))
 	var known []float64
@@ -173,22 +173,20 @@ func decimalsOfMeans(means, uncertainties []float64, digits int) int {
 			places++
 		}
 	}
-	for maxPlaces := columnDecimals(values); places < maxPlaces && roundingHidesDifference(means, uncertainties, places); {
+	for maxPlaces := columnDecimals(values); places < maxPlaces && roundingHidesDifference(means, places); {
 		places++
 	}
 	return places
 }
 
-// roundingHidesDifference reports whether rounding makes two different means look equal, although one of them is known more precisely. One wide
-// interval must not do that to the other rows.
-func roundingHidesDifference(means, uncertainties []float64, places int) bool {
-	uncertainAt := func(i int) bool { return uncertainties[i] >= math.Pow10(-places) } // false for NaN
-	first := map[string]int{}                                                          // the first row with each text
+// roundingHidesDifference reports whether rounding makes two different means look equal.
+func roundingHidesDifference(means []float64, places int) bool {
+	first := map[string]int{} // the first row with each text
 	for i, v := range means {
 		text := formatFixed(v, places)
 		if j, seen := first[text]; !seen {
 			first[text] = i
-		} else if math.Abs(v-means[j]) > 0 && (!uncertainAt(i) || !uncertainAt(j)) {
+		} else if math.Abs(v-means[j]) > 1e-9*math.Abs(v) {
 			return true
 		}
 	}

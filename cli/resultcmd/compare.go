@@ -31,7 +31,8 @@ func (a *commands) compareCommand() *cobra.Command {
 		Long: `Show how trials differ in their parameters, metrics, outcome and provenance (code, commit, command and host). TRIAL is
 SWEEP/INDEX, SWEEP/best, a trial ID or a prefix of one.
 
-For sweeps, show the parameter values, the versions of the code and data, and the metrics that have a goal. For two sweeps, also compare the
+For sweeps, show the parameter values, the versions of the code and data, and the metrics that have a goal, over the
+trials that keep their own sweep's constraints and have the latest value of an edited constant. For two sweeps, also compare the
 objective between trials with the same parameters, which isolates the effect of a code change. The changes in the code and in
 the sweep file follow as a unified diff.
 
@@ -262,11 +263,7 @@ func addDataVersions(list []*sweeps.SweepStatus, c *analysis.Comparison) {
 
 // addMetricComparison adds the metrics with a goal, and the pairs of trials that share parameters.
 func (a *commands) addMetricComparison(ctx context.Context, cl *home.Client, set *query.SweepSet, pairedParams, seeds []string, c *analysis.Comparison) error {
-	reasons := analysis.WhyNotComparable(c.Names, set.Files)
-	if i := slices.Index(reasons, analysis.DifferentConstraints); i >= 0 { // unlike the dashboard, this table then applies none
-		reasons[i] = results.ConstraintMismatchNote(set.Files...)
-	}
-	a.query.PrintHints(reasons)
+	a.query.PrintHints(analysis.WhyNotComparable(c.Names, set.Files))
 	goals := results.GoalsOf(set.Files...)
 	var agg []string
 	for _, name := range slices.Sorted(maps.Keys(goals)) {
@@ -276,27 +273,57 @@ func (a *commands) addMetricComparison(ctx context.Context, cl *home.Client, set
 	if len(agg) == 0 {
 		return nil
 	}
-	q := results.Question{GroupBy: "sweep", Agg: strings.Join(agg, ",")}
-	if len(results.ObjectivesOf(set.Files...).MetricConstraints) > 0 { // only trials that keep them can be the best
-		q.Where = `breaks == ""`
-	}
-	groups, _, err := cl.QueryGroups(ctx, set.Question(q, ""))
-	if err != nil {
-		return err
+	var headings sweeps.TrialGroups
+	aggregates := make([][]float64, len(c.Names))
+	for i, name := range c.Names {
+		groups, err := a.aggregateLatestTrials(ctx, cl, set, i, strings.Join(agg, ","))
+		if err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+		if len(groups.Groups) > 0 {
+			aggregates[i] = groups.Groups[0].Aggregates
+		}
+		headings.Aggregates, headings.PeakedMetrics = groups.Aggregates, append(headings.PeakedMetrics, groups.PeakedMetrics...)
 	}
 	if !a.JSON {
-		groups.Aggregates = results.AggregateHeadings(groups.Aggregates, groups.PeakedMetrics, set.Files...)
+		headings.Aggregates = results.AggregateHeadings(headings.Aggregates, headings.PeakedMetrics, set.Files...)
 	}
-	for i, name := range groups.Aggregates {
+	for row, name := range headings.Aggregates {
 		values := make([]any, len(c.Names))
-		for _, g := range groups.Groups {
-			if at := slices.Index(c.Names, fmt.Sprint(g.By[groups.By[0]])); at >= 0 && !math.IsNaN(g.Aggregates[i]) {
-				values[at] = g.Aggregates[i]
+		for i, own := range aggregates {
+			if own != nil && !math.IsNaN(own[row]) {
+				values[i] = own[row]
 			}
 		}
 		c.Add("metric", name, values...)
 	}
 	return addTrialPairs(ctx, cl, set, pairedParams, seeds, c)
+}
+
+// aggregateLatestTrials aggregates the trials of one of the sweeps that keep its constraints, and have the latest value of each edited constant.
+func (a *commands) aggregateLatestTrials(ctx context.Context, cl *home.Client, set *query.SweepSet, i int, agg string) (sweeps.TrialGroups, error) {
+	name, constants := set.Sweeps[i].Name, set.Files[i].ChangedConstants
+	q := results.Question{GroupBy: "sweep", Agg: agg, Where: "sweep == " + strconv.Quote(name)}
+	if len(set.Files[i].MetricConstraints) > 0 {
+		q.Where += ` && violations == ""`
+	}
+	for _, constant := range constants.Names {
+		q.GroupBy += ",params[" + strconv.Quote(constant) + "]"
+	}
+	groups, _, err := cl.QueryGroups(ctx, set.Question(q, ""))
+	paramsOf := func(g sweeps.TrialGroup) sweeps.Params {
+		params := sweeps.Params{}
+		for k, constant := range constants.Names {
+			params[constant] = g.By[groups.By[1+k]]
+		}
+		return params
+	}
+	var values string
+	groups.Groups, values = spec.SelectLatest(constants, groups.Groups, paramsOf)
+	if values != "" {
+		a.Note("note: of %s, only the trials with %s count, because its sweep file was edited", name, values)
+	}
+	return groups, err
 }
 
 // addTrialPairs compares the objective between those trials of two sweeps that have the same parameters.

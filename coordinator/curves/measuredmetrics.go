@@ -2,6 +2,7 @@ package curves
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -28,7 +29,7 @@ func (c *Curves) recordMeasurement(names []string, ref sweeps.AttemptRef, m *swe
 	if err != nil {
 		return warning, err
 	}
-	if m == nil || (!m.Resumed && c.hasResumedOnItsOwn(attempts, metrics)) {
+	if m == nil || (!m.Resumed && c.mayHaveResumedOnItsOwn(attempts, metrics)) {
 		m = &sweeps.Measurement{}
 	}
 	estimate, err := c.estimateMeasurement(attempts, ran)
@@ -61,6 +62,13 @@ func (c *Curves) recordMeasurement(names []string, ref sweeps.AttemptRef, m *swe
 		return warning, err
 	}
 	return warning, c.appendPoints(ref, points)
+}
+
+// mayHaveResumedOnItsOwn reports whether the last attempt may owe something to an earlier one, although swath has restored nothing. Only a
+// whole curve of its own shows that it started afresh.
+func (c *Curves) mayHaveResumedOnItsOwn(attempts []sweeps.AttemptRef, metrics map[string]sweeps.Summary) bool {
+	hasCurve := slices.ContainsFunc(slices.Collect(maps.Values(metrics)), sweeps.Summary.IsCurve)
+	return len(attempts) > 1 && (!hasCurve || c.hasResumedOnItsOwn(attempts, metrics))
 }
 
 // hasResumedOnItsOwn reports whether a curve of the last attempt begins with the points of an earlier one. If swath has restored nothing, the script

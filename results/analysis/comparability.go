@@ -9,9 +9,6 @@ import (
 	"swath/sweeps/spec"
 )
 
-// DifferentConstraints is one of the reasons of [WhyNotComparable].
-const DifferentConstraints = "the sweeps have different metric constraints"
-
 // WhyNotComparable returns the reasons why the results of several sweeps cannot be ranked together; none if they can. The reasons follow
 // from the sweep files alone. Like the hints of a query, they begin in lower case and have no period.
 func WhyNotComparable(names []string, files []*spec.Spec) []string {
@@ -25,7 +22,7 @@ func WhyNotComparable(names []string, files []*spec.Spec) []string {
 		reasons = append(reasons, "the sweeps have different objectives: "+strings.Join(objectives, ", "))
 	}
 	if results.ConstraintMismatchNote(files...) != "" {
-		reasons = append(reasons, DifferentConstraints)
+		reasons = append(reasons, "the sweeps have different metric constraints")
 	}
 	if note := results.ResultRuleMismatchNote(sources, results.ObjectiveOf(files...).Name); note != "" {
 		reasons = append(reasons, note)

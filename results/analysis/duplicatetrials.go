@@ -15,7 +15,7 @@ func failedTransiently(r *results.Row) bool {
 }
 
 // findRedundantTrials returns the trials that another trial with identical parameters stands for, so that they do not look like seeds. Those are
-// transient failures, and exact copies of a result. If any identical trials disagree, the script is not deterministic, so equal results
+// transient failures, added seeds that the script has rejected, and exact copies of a result. If any identical trials disagree, the script is not deterministic, so equal results
 // are measurements of their own. keys has the configuration of each row.
 func (p *partRanking) findRedundantTrials(rows []results.Row, keys []string) map[*results.Row]bool {
 	redundant := map[*results.Row]bool{}
@@ -43,6 +43,12 @@ func (p *partRanking) findRedundantTrials(rows []results.Row, keys []string) map
 	}
 	for _, r := range copies {
 		redundant[r] = deterministic
+	}
+	takesSeed := slices.ContainsFunc(rows, func(r results.Row) bool { return r.Origin == sweeps.OriginRepeated && r.State == sweeps.TrialFinished })
+	for i := range rows {
+		if r := &rows[i]; !takesSeed && r.Origin == sweeps.OriginRepeated && sweeps.MayHaveRejectedSeed(r.State, r.Outcome(), len(r.Metrics)) {
+			redundant[r] = true
+		}
 	}
 	for _, r := range p.seedsThatCopyFoldResults(rows, keys) {
 		redundant[r] = true

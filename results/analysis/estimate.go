@@ -93,10 +93,12 @@ func weightedSum(terms ...term) (total Estimate) {
 func (n *noiseModel) weightedSum(terms []term) Estimate {
 	e := Estimate{Unit: "trial", freedom: n.freedom}
 	var weights, leverage, welch float64
+	hasInterval := true
 	for _, t := range terms {
 		if t.noise != n {
 			continue
 		}
+		hasInterval = hasInterval && n.givesInterval(t.Configuration)
 		variance, freedom := n.varianceOf(t.Configuration)
 		share := t.weight * t.weight / float64(len(t.values))
 		e.Value += t.weight * float64(t.Mean)
@@ -109,6 +111,9 @@ func (n *noiseModel) weightedSum(terms []term) Estimate {
 	}
 	if n.moderated {
 		e.freedom = min(n.freedom, e.variance*e.variance/welch)
+	}
+	if !hasInterval {
+		e.freedom = 0
 	}
 	if b := n.seedShifts; b != nil {
 		e.variance *= 1 + b.leverage(n, terms)/leverage

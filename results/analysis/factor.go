@@ -180,7 +180,9 @@ func (f *Factor) Difference(a, b int) Estimate {
 
 // usesSeedNoise reports whether repeated seeds tell more about the noise than the scatter of configurations, which has so many degrees of freedom.
 func (f *Factor) usesSeedNoise(freedom int) bool {
-	return f.conclusion.ranking.noise.freedom >= float64(max(freedom, 1))
+	ranking := f.conclusion.ranking
+	lacksInterval := func(s *Configuration) bool { return !ranking.noise.givesInterval(s) }
+	return ranking.noise.freedom >= float64(max(freedom, 1)) && !slices.ContainsFunc(ranking.feasible, lacksInterval)
 }
 
 // Pair is the difference between two configurations that differ in one parameter.

@@ -29,6 +29,8 @@ type ReportOptions struct {
 	Conclusion *Conclusion
 	// Output says where the best trial's result and output are.
 	Output []Line
+	// EarlierModel names the step of the winner's model, such as "epoch 3", if the training continued after it.
+	EarlierModel string
 	// Duration is the sweep's formatted duration; empty to omit it.
 	Duration string
 	// ErrorsSince omits the errors of trials that failed earlier. They are still counted.
@@ -83,6 +85,7 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 		notes = conclusion.writeParetoFrontCaption(&b, summary, goals)
 	case !opt.ObjectiveCandidates.WithholdWinner() || summary.HasIdenticalResults:
 		lines, notes = conclusion.bestTrialLinesAndNotes(&b, d, rows, summary, hasParameters)
+		lines = conclusion.withTestedModel(lines, opt.EarlierModel)
 	case conclusion.UnscoredTrialsNote() != "": // the winner is ambiguous, so the notes about the ranking are omitted
 		notes = []Line{{"note", conclusion.UnscoredTrialsNote()}}
 	}

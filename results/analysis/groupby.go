@@ -45,7 +45,7 @@ func (c *Conclusion) GroupBy(names []string) *Conclusion {
 		}
 		for _, s := range list {
 			group.addMember(s, s.Count > 0 && isInMean[s])
-			hasRepeatedSeeds = hasRepeatedSeeds || (s.Count > 0 && s.noise.freedom > 0)
+			hasRepeatedSeeds = hasRepeatedSeeds || (s.Count > 0 && s.noise.givesInterval(s))
 		}
 		grouped.Configurations = append(grouped.Configurations, group)
 		allHaveOneMember = allHaveOneMember && len(group.members) < 2

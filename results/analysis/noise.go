@@ -46,6 +46,15 @@ func fitNoise(list []*Configuration, seeds int) *noiseModel {
 	return n
 }
 
+// minBorrowedFreedom is how many degrees of freedom the noise needs before it gives an interval to a configuration with one seed. A search that draws
+// one configuration twice would otherwise give all of them an interval of thirteen standard deviations.
+const minBorrowedFreedom = 3
+
+// givesInterval reports whether there is enough evidence for an interval of a configuration's mean.
+func (n *noiseModel) givesInterval(s *Configuration) bool {
+	return n.freedom >= minBorrowedFreedom || (n.freedom > 0 && len(s.values) > 1)
+}
+
 // hasIdenticalSeeds reports whether configurations were repeated, and every repetition gave the same value.
 func (n *noiseModel) hasIdenticalSeeds() bool {
 	return n != nil && n.freedom > 0 && n.pooledVariance == 0 && n.seedShifts == nil

@@ -36,7 +36,7 @@ type partRanking struct {
 	allStopped          bool    // all trials with a result were stopped early, so their values count
 	rankedStoppedCount  int     // stopped trials that count, because they had already beaten the complete ones
 	commonStep          int64   // the last step that all trials reached, if some were stopped early; else 0
-	budget              float64 // the largest budget with a result in a multi-fidelity search
+	budget              float64 // the largest budget with which a multi-fidelity search itself has got a result
 	bestDiffersFromLast bool    // the best value of some trial is not its last value
 	ignoredSeeds        bool    // added seeds only copied the results of folds
 }
@@ -52,7 +52,7 @@ func rank(metric string, file *spec.Spec, rows []results.Row, r roles) *partRank
 		return p
 	}
 
-	rankedRows := p.extractRace(r.dropSupersededTrials(rows))
+	rankedRows := p.extractRace(p.bestLengths())
 	p.configurations = p.rankCandidates(rankedRows)
 	valued := withResult(p.configurations)
 	if len(valued) == 0 {
@@ -102,9 +102,36 @@ func (p *partRanking) partsOrSelf() []*partRanking {
 // isUnpromoted reports whether a multi-fidelity search gave the trial a smaller budget than its best trials.
 func (p *partRanking) isUnpromoted(r *results.Row) bool { return p.roles.budget(r) < p.budget }
 
+// bestLengths drops the trials of a multi-fidelity search that another length of their configuration supersedes. Within the search, the longest
+// counts. Beyond it, the best does, so that extend cannot make a configuration or the winner worse.
+func (p *partRanking) bestLengths() []results.Row {
+	isBeyond := func(r results.Row) bool { return p.roles.budget(&r) > p.budget }
+	if p.goal == "" || !slices.ContainsFunc(p.rows, isBeyond) {
+		return p.roles.dropSupersededTrials(p.rows)
+	}
+	var kept []results.Row
+	for _, rows := range groupBy(p.rows, func(r results.Row) string { return p.roles.configurationKey(r.Params) }) {
+		best, bestCost := p.roles.dropSupersededTrials(rows), math.Inf(1)
+		for _, ofLength := range groupBy(rows, func(r results.Row) string { return sweeps.FormatValue(p.roles.budget(&r)) }) {
+			var costs []float64
+			for i := range ofLength {
+				if v, has := ofLength[i].FeasibleResult(p.metric); has && !p.isUnpromoted(&ofLength[i]) && !ofLength[i].IsStoppedEarly() {
+					costs = append(costs, p.goal.Cost(v))
+				}
+			}
+			if cost := MeanOf(costs, "").Value; len(costs) > 0 && cost < bestCost {
+				best, bestCost = ofLength, cost
+			}
+		}
+		kept = append(kept, best...)
+	}
+	return kept
+}
+
 // countTrials counts the trials that were stopped early, and finds how far the trials trained.
 func (p *partRanking) countTrials() {
 	complete := false
+	longest := map[bool]float64{} // by whether extend has made the trial
 	for i := range p.rows {
 		r := &p.rows[i]
 		_, ok := p.resultOf(r)
@@ -117,9 +144,10 @@ func (p *partRanking) countTrials() {
 			}
 		case ok:
 			complete = true
-			p.budget = max(p.budget, p.roles.budget(r))
+			longest[r.Origin.Extends()] = max(longest[r.Origin.Extends()], p.roles.budget(r))
 		}
 	}
+	p.budget = cmp.Or(longest[false], longest[true])
 	p.allStopped = !complete && p.stoppedCount > 0
 }
 

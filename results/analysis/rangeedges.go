@@ -50,7 +50,7 @@ func (c *Conclusion) findRangeEdges() (found []rangeEdge) {
 			distance = position
 		}
 		// Zero is a natural bound, as for dropout. With seeds, an effect must be significant to matter.
-		isInsignificant := !c.Adaptive && c.ranking.noise.freedom > 0 && slices.Contains(slices.Concat(c.UnclearParams, c.NoEffectParams), name)
+		isInsignificant := !c.Adaptive && c.ranking.noise.givesInterval(c.Configurations[0]) && slices.Contains(slices.Concat(c.UnclearParams, c.NoEffectParams), name)
 		winnerIsNear := distance(best) <= 0.25 && c.isNearBound(name, best, end, 0.25)
 		if !winnerIsNear || bestNumber == 0 || isInsignificant {
 			continue

@@ -216,7 +216,8 @@ func (c *Conclusion) contenderSentences() (sentences []string) {
 	others := slices.DeleteFunc(slices.Clone(c.feasible[1:]), (*Configuration).leadsBySurvivorBias) // a note is about those
 	var contenders []string
 	for _, s := range others {
-		if s.IsContender {
+		mayTrailByLuck := s.Baseline && c.Baseline != nil && !c.Baseline.isSignificant() // the added seeds alone may show less than all seeds
+		if s.IsContender || mayTrailByLuck {
 			contenders = append(contenders, fmt.Sprint(*s.BestTrial))
 		}
 	}
@@ -225,7 +226,7 @@ func (c *Conclusion) contenderSentences() (sentences []string) {
 		return sentences
 	case best.hasSurvivorBias:
 		return append(sentences, survivorBiasSentence)
-	case !(c.ranking.noise.freedom > 0):
+	case !c.ranking.noise.givesInterval(best):
 		return append(sentences, oneSeedSentence)
 	case len(contenders) == 1:
 		sentences = append(sentences, "1 contender is not significantly worse: see trial "+contenders[0]+".")

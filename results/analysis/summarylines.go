@@ -167,6 +167,17 @@ func (c *Conclusion) ScoreLines(shown []string) []Line {
 	return slices.Concat(c.metricLines("test", maxScores, OtherMetric.isTestScore), c.metricLines("final", maxScores, isNewScore), c.ConstantsLine())
 }
 
+// withTestedModel says that a test score was printed once, at the end, if the winner's model is of an earlier step. Only the script knows which
+// weights it has tested.
+func (c *Conclusion) withTestedModel(lines []Line, earlierModel string) []Line {
+	isFinalTest := func(o OtherMetric) bool { return o.isTestScore() && o.Kind == sweeps.MetricScore }
+	at := slices.IndexFunc(lines, func(l Line) bool { return l.Label == "test" })
+	if earlierModel == "" || at < 0 || !slices.ContainsFunc(c.OtherMetrics, isFinalTest) {
+		return lines
+	}
+	return slices.Insert(lines, at+1, Line{"test", "of the last model, unless the script reloads that of " + earlierModel + ", which is fetched"})
+}
+
 // metricLines returns a line with some metrics for each winner. Of many winners, only the first gets one.
 func (c *Conclusion) metricLines(label string, limit int, wanted func(OtherMetric) bool) (lines []Line) {
 	winners := c.PartsOrSelf()

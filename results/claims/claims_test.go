@@ -348,7 +348,7 @@ func TestDerivedParametersOfAnotherFile(t *testing.T) {
 		m := map[string]float64{"loss": loss}
 		rows = append(rows, results.Row{Index: int64(len(rows)), State: sweeps.TrialFinished, Params: sweeps.Params{"patch_size": patch, "embed_dim": embed, "seed": seed}, Metrics: m, Best: m})
 	}
-	for seed := range int64(3) {
+	for seed := range int64(4) { // a configuration with one seed needs three degrees of freedom
 		add(4, 12, seed, 0.5+0.001*float64(seed))
 	}
 	add(8, 24, 0, 0.6)

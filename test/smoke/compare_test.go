@@ -38,13 +38,3 @@ func TestAddedTrialsChangeNoPair(t *testing.T) {
 	do("extend", "a/1", "epochs=2", "--fresh")
 	do("compare", "a", "b").WantStderr(t, "loss is the same in all 2 pairs of trials with the same epochs, x")
 }
-
-func TestCompareSaysThatDifferentConstraintsAreNotApplied(t *testing.T) {
-	t.Parallel()
-	home := t.TempDir()
-	for name, limit := range map[string]string{"a": "5", "b": "6"} {
-		file := harness.WriteFakeSweep(t, name, "method: grid\nparameters: {lr: {values: [0.25]}}\nmetric_constraints: [accuracy < "+limit+"]")
-		harness.RunInProcess(t, "run", file, "--home", home, "--name", name).Want(t, 0)
-	}
-	harness.RunInProcess(t, "compare", "a", "b", "--home", home).Want(t, 0).WantStderr(t, "different metric constraints, so none is applied")
-}

@@ -119,6 +119,14 @@ export function shortestUniqueNames(names: string[]): Map<string, string> {
 export const decimalsOfMargin = (margin: number): number =>
   margin > 0 ? Math.min(9, Math.max(0, 1 - Math.floor(Math.log10(margin)))) : 4
 
+// decimalsOfMeans is how many decimals show an uncertainty, and tell some means apart.
+export function decimalsOfMeans(means: number[], margin: number): number {
+  const distinct = new Set(means.map((mean) => mean.toPrecision(4))).size
+  let places = decimalsOfMargin(margin)
+  while (places < 9 && new Set(means.map((mean) => mean.toFixed(places))).size < distinct) places++
+  return places
+}
+
 // formatMeanWithMargin writes a mean with its uncertainty: two digits of the uncertainty, and the mean to the same
 // place. The uncertainty is never 0.
 export function formatMeanWithMargin(mean: number, margin: number): string {

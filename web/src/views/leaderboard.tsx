@@ -10,7 +10,7 @@ import { type LeaderboardEntry, leaderboardEntries } from '../trials/leaderboard
 import { type SweepModel, stateOf } from '../trials/model'
 import { TrialKind } from '../trials/trials'
 import { memo, useRerenderOnTheme } from '../ui/components'
-import { decimalsOfMargin, formatCount, formatNumber } from '../ui/format'
+import { decimalsOfMeans, formatCount, formatNumber } from '../ui/format'
 import { Link } from '../ui/link'
 
 const maxParameters = 4 // of a row; its tooltip has all of them
@@ -35,7 +35,8 @@ export const Leaderboard = memo(function Leaderboard({ model }: { model: SweepMo
   const hasGroups = list.some((s) => s.group !== list[0]!.group)
   const factor = best.factor ?? 1
   const ci = list[0]?.standing?.ranking_ci || list[0]?.standing?.score.ci // the digits must tell the ranked means apart
-  const places = ci ? decimalsOfMargin(ci * factor) : null
+  const scores = list.map((entry) => (entry.mean ?? NaN) * factor)
+  const places = ci ? decimalsOfMeans(scores, ci * factor) : null
   const formatResult = (entry: LeaderboardEntry, column: Column) => {
     const mean = multiObjective ? entry.standing?.goals?.[column.label] : entry.mean
     if (mean === undefined || !Number.isFinite(mean)) return model.formatCell(column, entry.row)
