@@ -8,7 +8,7 @@ import (
 // Exit codes. Scripts depend on these values. The comments are the table in docs/reference/exit-codes.md.
 const (
 	ExitOK          = 0   // Success.
-	ExitFailed      = 1   // Trials failed, no finished trial has a value of the objective, the sweep was cancelled before a trial finished, or it paused because swath cannot choose its objective or keep its trials' models apart. For `extend`, only the added trials count. With `--strict`, a constrained metric has no value; with `--exit-on-pause`, the sweep is paused. Also if a run gave up on a full disk, or `swath doctor` found a problem.
+	ExitFailed      = 1   // Trials failed, no finished trial has a value of the objective, the sweep was cancelled before a trial finished, it has no objective and swath asks you to name one, or it paused because swath cannot keep its trials' models apart. For `extend`, only the added trials count. With `--strict`, a constrained metric has no value; with `--exit-on-pause`, the sweep is paused. Also if a run gave up on a full disk, or `swath doctor` found a problem.
 	ExitUsage       = 2   // Invalid usage, an invalid file, or another error, such as a home directory that is not writable.
 	ExitUnavailable = 3   // The coordinator is unreachable.
 	ExitTimeout     = 4   // `swath watch --timeout` expired before the sweep ended. The sweep keeps running.

@@ -94,7 +94,7 @@ func (a *Follower) Follow(ctx context.Context, cl *home.Client, id string, f *sw
 	if err != nil {
 		return err
 	}
-	if end.isFailure(f.Spec, opt) {
+	if end.isFailure(f.Spec, opt) || objective.AsksForObjective(f) {
 		return app.ErrTrialsFailed
 	}
 	return nil
@@ -112,7 +112,7 @@ func (a *Follower) printOutcome(ctx context.Context, cl *home.Client, last *swee
 	end := &sweepOutcome{
 		Progress: last, data: results.NewDataset(results.Source{Name: last.Name, File: f.Spec, Batches: batches}, console.Now()),
 		summary: a.query.Summarize(ctx, cl, &last.SweepStatus, ""), missingMetrics: missingMetrics(ctx, cl, &last.SweepStatus, f.Spec),
-		commandStart: a.StartTime,
+		commandStart: a.StartTime, cannotVarySeed: func() bool { return f.FindSeed().CannotVary },
 	}
 	end.rows, err = end.data.Rows()
 	if err != nil {

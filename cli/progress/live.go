@@ -169,7 +169,7 @@ func longestCurveLength(t *sweeps.Trial) int64 {
 }
 
 // formatLastValue returns the last value of the objective, or of each goal if there are several. Without an objective it is
-// the most relevant curve or score. It is empty while the script may have printed only its options.
+// a metric that the file names, or a loss. Any other number may be a setting.
 func formatLastValue(t *sweeps.Trial, file *spec.Spec) string {
 	var goals []string
 	for _, goal := range file.ParetoObjectives() {
@@ -182,7 +182,7 @@ func formatLastValue(t *sweeps.Trial, file *spec.Spec) string {
 	}
 	for _, name := range append([]string{file.Objective.Name}, sweeps.CurvesFirst(t.Metrics)...) {
 		s, has := t.Metrics[name]
-		isResult := name == file.Objective.Name || file.NamesMetric(name) || s.IsCurve() || sweeps.ClassifyName(name) >= sweeps.NamesQuantity
+		isResult := name == file.Objective.Name || file.NamesMetric(name) || strings.Contains(strings.ToLower(name), "loss")
 		if has && isResult {
 			return name + " " + results.FormatSignificant(s.Last, 4)
 		}

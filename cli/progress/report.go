@@ -56,6 +56,9 @@ func (r *reporter) printResults(ctx context.Context, cl *home.Client, end *sweep
 		}
 	}
 	opt.Output = append(opt.Output, r.a.DescribeWinnerOutputs(ctx, cl, &end.SweepStatus, file, winners)...)
+	if len(winners) == 1 {
+		opt.EarlierModel = earlierModelStep(ctx, cl, end.ID, file)
+	}
 	if text := end.describeUntriedValues(file); text != "" && len(winners) > 0 {
 		opt.Output = append(opt.Output, analysis.Line{Label: "untried", Text: r.a.WithConnFlags(text)})
 	}
@@ -153,7 +156,11 @@ func (e *sweepOutcome) suggestedRankingCheck(file *spec.Spec) *analysis.SeedChec
 	if !e.canExtend(file) {
 		return nil
 	}
-	return e.ranking(file).SuggestSeedCheck()
+	check := e.ranking(file).SuggestSeedCheck()
+	if check != nil && e.cannotVarySeed != nil && e.cannotVarySeed() {
+		return nil
+	}
+	return check
 }
 
 // canExtend reports whether swath extend would accept the best trials. It refuses if a part of the grid has not run.

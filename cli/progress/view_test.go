@@ -96,8 +96,8 @@ func TestOptionsAreNoProgress(t *testing.T) {
 	}{
 		{"valInterval", sweeps.Summary{Count: 1, Last: 60}, ""},
 		{"lambd", sweeps.Summary{Count: 2, Last: 0.95}, ""},
-		{"val_f1", sweeps.Summary{Count: 1, Last: 0.5}, "val_f1 0.5"},
-		{"elbo", sweeps.Summary{Count: 2, Min: 1, Max: 2, Last: 2}, "elbo 2"},
+		{"groups", sweeps.Summary{Count: 2, Min: 1, Max: 48, Last: 48}, ""},
+		{"train_loss", sweeps.Summary{Count: 2, Min: 1, Max: 2, Last: 2}, "train_loss 2"},
 	} {
 		trial.Metrics[c.metric] = c.values
 		if got := formatLastValue(trial, testFile(t, "").Spec); got != c.want {

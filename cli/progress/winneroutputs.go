@@ -63,6 +63,15 @@ func (a *Follower) DescribeWinnerOutputs(ctx context.Context, cl *home.Client, s
 	return lines
 }
 
+// earlierModelStep names the step of the winner's model if that is not its last checkpoint. It is empty otherwise, and after an error.
+func earlierModelStep(ctx context.Context, cl *home.Client, id sweeps.SweepID, file *spec.Spec) string {
+	checkpoints, _ := cl.Checkpoints(ctx, "", string(id)+"/"+sweeps.BestTrial)
+	if len(checkpoints) == 0 || checkpoints[0].Last {
+		return ""
+	}
+	return CheckpointStep(file, checkpoints[0].Step)
+}
+
 // DescribeSharedModel says why a trial from before the sweep's added outputs has no stored model.
 func DescribeSharedModel(sw *sweeps.SweepStatus, trial string) string {
 	text := fmt.Sprintf("not stored, because trials shared %s at that time; `swath rerun %s` trains it again", plural.List(sw.AddedOutputs), trial)

@@ -83,7 +83,7 @@ func (f *File) epochCount(p sweeps.Params) float64 {
 	return 0
 }
 
-// numericDefault returns the default value of a parameter; nil if the trainer or the program has none.
+// numericDefault returns the value of an option that is no parameter: that of the command, or else the default; nil if there is none.
 func (f *File) numericDefault(name string) any {
 	if t, ok := builtin.Lookup(f.Spec.Trainer); ok {
 		for _, p := range t.Params {
@@ -93,7 +93,10 @@ func (f *File) numericDefault(name string) any {
 		}
 		return nil
 	}
-	text, _ := f.script().OptionDefault(name)
+	text, isInCommand := f.script().Parse(f.Spec.Task().Command).Value(name)
+	if !isInCommand {
+		text, _ = f.script().OptionDefault(name)
+	}
 	n, err := strconv.ParseFloat(text, 64)
 	if err != nil {
 		return nil

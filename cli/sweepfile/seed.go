@@ -32,6 +32,8 @@ type SeedSearch struct {
 	IsPinned bool
 	// IsLost says that the parameter reaches nothing, and that there is no candidate.
 	IsLost bool
+	// CannotVary says that the script takes no seed, and either fixes its own or may fail on the argument.
+	CannotVary bool
 	// Default is the value that the parameter replaces, if it reaches the program.
 	Default string
 }
@@ -112,14 +114,23 @@ func (f *File) findProgramSeeds(pinned []string) (found SeedSearch) {
 		}
 	}
 
-	if err == nil && command.PassesAllParams(task) && program.IsIncomplete() { // it may have the option
+	if err == nil && command.PassesAllParams(task) && program.IsIncomplete() && found.Candidates == nil { // it may have the option
 		return SeedSearch{Default: found.Default}
 	}
 	usesOnlyConfigFiles := !command.PassesAllParams(task) && len(task.Settings) > 0
 	isKnown := program.IsFullyKnown() || program.RejectsSeed(sweeps.SeedParam) || usesOnlyConfigFiles
 	found.IsLost = found.Candidates == nil && isKnown
+	mayRejectSeed := !isKnown && command.PassesParamsAsArguments(task) && strings.HasSuffix(code.ScriptPath(task), ".py") && !seedName().MatchString(source)
+	found.CannotVary = found.Candidates == nil && (mayRejectSeed || (found.IsLost && fixedSeed().MatchString(source)))
 	return found
 }
+
+var (
+	// seedName matches a variable, a key or an option named seed, but no function that sets one.
+	seedName = lazyregexp.New(`(?im)^[^#\n]*\bseed\b *[^( ]`)
+	// fixedSeed matches where a script seeds its generators with a constant.
+	fixedSeed = lazyregexp.New(`(?m)^[^#\n]*seed(_all|_everything)?\( *(\d|[A-Z_]+ *[,)+])`)
+)
 
 // mayAskForSeed reports whether a program may take its seed from swath or W&B.
 func mayAskForSeed(source string) bool {
