@@ -62,7 +62,7 @@ func resolve(file string, written []byte, opt Options) (r resolution, err error)
 }
 
 // withQuotedVersions returns the file in which a string option gets 1.10 as it is written, as it does from --vary. A value stays a number if
-// the script converts it, or if the file computes with it.
+// the script converts it, or if the file names the parameter again, as in an expression or under exclude.
 func (f *File) withQuotedVersions() []byte {
 	source := f.Source
 	if f.Spec.Trainer != "" || !mayHaveVersion().Match(source) {
@@ -73,9 +73,9 @@ func (f *File) withQuotedVersions() []byte {
 			continue
 		}
 		conversion := regexp.MustCompile(`(float|eval)\([^()\n]*\b` + regexp.QuoteMeta(strings.ReplaceAll(p.Name, "-", "_")) + `\b`)
-		quoted := spec.WithQuotedVersions(source, p.Name)
-		if _, err := spec.Parse(quoted, f.Path); err == nil && !conversion.MatchString(f.Program().Text()) {
-			source = quoted
+		mentions := regexp.MustCompile(`(?m)(^|[^-{\w]|[^$]\{)`+regexp.QuoteMeta(p.Name)+`\b`).FindAll(f.Source, 2) // without options and macros
+		if len(mentions) == 1 && !conversion.MatchString(f.Program().Text()) {
+			source = spec.WithQuotedVersions(source, p.Name)
 		}
 	}
 	return source

@@ -54,14 +54,20 @@ func (sw *sweep) repeatsAddedSeed(t *sweeps.Trial) bool {
 		sw.addedSeedTrials = map[int64]addedSeedTrial{}
 	}
 	sw.addedSeedTrials[t.Origin.Parent] = addedSeedTrial{t.Index, t.Metrics}
-	return has && earlier.index != t.Index && isDistinctive(t.Metrics[sw.policy.Objective]) && maps.Equal(earlier.metrics, t.Metrics)
+	return has && earlier.index != t.Index && hasDistinctiveLoss(t.Metrics) && maps.Equal(earlier.metrics, t.Metrics)
 }
 
-// isDistinctive reports whether another curve is unlikely to have the same summary by chance, unlike one that rises from 0.5 to 1.
-func isDistinctive(curve sweeps.Summary) bool {
+// hasDistinctiveLoss reports whether another trial is unlikely to have the same summaries by chance. An accuracy has too few possible values for that.
+func hasDistinctiveLoss(metrics map[string]sweeps.Summary) bool {
 	const minValues, minDigits = 3, 3
 	digits := func(v float64) int {
 		return len(strings.Trim(strings.ReplaceAll(strconv.FormatFloat(v, 'f', -1, 64), ".", ""), "-0"))
 	}
-	return curve.Count >= minValues && curve.Min < curve.Max && min(digits(curve.Min), digits(curve.Max)) >= minDigits
+	for name, curve := range metrics {
+		isPrecise := min(digits(curve.Min), digits(curve.Max)) >= minDigits
+		if strings.Contains(strings.ToLower(name), "loss") && curve.Count >= minValues && curve.Min < curve.Max && isPrecise {
+			return true
+		}
+	}
+	return false
 }

@@ -232,12 +232,10 @@ func clockNotationHint(text string) string {
 	return fmt.Sprintf("%s could be hours and minutes, or minutes and seconds; hint: write %sh%sm or %sm%ss", text, parts[0], parts[1], parts[0], parts[1])
 }
 
-var versionWithZero = lazyregexp.New(`^\d+\.\d+0$`)
-
 // WithQuotedVersions returns a sweep file in which a parameter's numbers such as 1.10 are strings, so that they keep their last zero.
 func WithQuotedVersions(source []byte, parameter string) []byte {
 	return replaceValues(source, func(v fileValue) *yaml.Node {
-		if v.name != parameter || v.node.Style != 0 || !versionWithZero().MatchString(v.node.Value) {
+		if v.name != parameter || v.node.Style != 0 || !trailingZero().MatchString(v.node.Value) {
 			return nil
 		}
 		return &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: v.node.Value, Style: yaml.DoubleQuotedStyle}

@@ -88,7 +88,7 @@ func TestASeedCheckContinuesIfTheSeedVaries(t *testing.T) {
 	t.Parallel()
 	const seed = `seed=$(echo "$*" | sed -n 's/.*--seed.\([0-9]*\).*/\1/p'); `
 	for _, script := range []string{
-		seed + `if [ "$1$seed" = 13 ]; then echo "unstable with seed 3" >&2; exit 1; fi; echo "loss=$1.$seed"`,
+		seed + `if [ "$1$seed" = 11 ]; then echo "unstable with seed 1" >&2; exit 1; fi; echo "loss=$1.$seed"`,
 		seed + `printf 'epoch=1 loss=%s\nepoch=2 loss=0.%s\nepoch=3 loss=0\n' $1 "${seed:-1}"`,
 	} {
 		swath := scoredSweep(t, script, "{name: loss}", "retries: 0\n")
@@ -163,6 +163,8 @@ func TestAStringOptionGetsAVersionAsWritten(t *testing.T) {
 	swath("run FILE --http off").Want(t, 0)
 	swath("logs s/1").Want(t, 0).WantStdout(t, "got 3.10 1.5 ")
 	swath("results s --format jsonl").Want(t, 0).WantStdout(t, `"f":1.5,"v":"3.10"`)
+	write("s.yaml", "name: s\nmethod: grid\nprogram: DIR/t.py\nparameters: {v: {values: [1.05, 1.10]}, f: {expr: v * 2}}\n")
+	swath("plan FILE").Want(t, 0).WantStdout(t, "2.2")
 }
 
 func TestARunThatAsksForItsObjectiveFails(t *testing.T) {
