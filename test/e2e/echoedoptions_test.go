@@ -30,7 +30,9 @@ func wantNoHintOfSkippedTraining(t *testing.T, o harness.Outcome) {
 
 func TestTheQuestionAboutTheObjectiveBeginsWithTheCurve(t *testing.T) {
 	t.Parallel()
-	run, _ := scripted(t, echoOptions+echoScores, strings.Replace(accOfTwo, "{name: acc, goal: maximize}", "", 1))
+	script := harness.WriteTempFile(t, "t.sh", echoOptions+echoScores)
+	file := harness.WriteTempFile(t, "s.yaml", "method: grid\nmetric:\ncommand: [sh, "+script+", '${i}']\nparameters: {i: {values: [1, 2]}}\n")
+	run := harness.RunInProcess(t, "run", file, "--slots", "1", "--home", t.TempDir()).Want(t, 1)
 	wantNoHintOfSkippedTraining(t, run.WantStderr(t, "prints score, EnvIdex"))
 }
 
