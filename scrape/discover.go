@@ -7,6 +7,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"swath/internal/lazyregexp"
 	"swath/trainer/protocol"
 )
 
@@ -198,10 +199,7 @@ func (s *Scanner) unknownMetricName(words string) string {
 
 // addDiscoveredName gives a metric a rule from this line on. An empty name is none.
 func (s *Scanner) addDiscoveredName(name string) {
-	if passwordName.MatchString(name) {
-		return
-	}
-	if name == "" {
+	if name == "" || passwordName().MatchString(name) {
 		return
 	}
 	if len(s.discovery.state.Names) >= MaxDiscovered {
@@ -320,4 +318,5 @@ func (s *Scanner) restoreState(p scanState) {
 }
 
 // passwordName matches the names under which a script may print a password that is a number. Everybody gets the metrics of a sweep.
-var passwordName = regexp.MustCompile(`(?i:passw(or)?d|passphrase|api_?key)$|^[A-Z_]*([A-Z_]PASS|_PWD?|TOKEN|SECRET)$`)
+// It is narrower than the rule for the names of secrets, because num_token and pass are metrics.
+var passwordName = lazyregexp.New(`(?i:passw(or)?d|passphrase|api_?key)$|^[A-Z_]*([A-Z_]PASS|_PWD?|TOKEN|SECRET)$`)

@@ -74,7 +74,7 @@ func TestOutputIsParsedOnce(t *testing.T) {
 func TestTheJournalKeepsEveryField(t *testing.T) {
 	v := Value{
 		Metric: "m", Number: 1, Unit: "s", Step: Step{N: 1, Says: stepMentioned, Reached: 2}, Line: "l", At: 1, End: 2, Kind: Whole, Form: Named, Label: "x", Partial: true,
-		stage: stage{1, 2, 3, true}, path: []string{"a"}, rivals: [][]string{{"b"}}, entry: &recordIdentity{Tags: []tag{{Key: "k", Text: "t"}}},
+		Objective: "o", stage: stage{1, 2, 3, true}, path: []string{"a"}, rivals: [][]string{{"b"}}, entry: &recordIdentity{Tags: []tag{{Key: "k", Text: "t"}}},
 	}
 	for _, flag := range v.flags() {
 		*flag = true

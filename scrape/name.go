@@ -176,12 +176,13 @@ func normalizeWord(word string) string {
 }
 
 // matchSimilarAt returns the end of the metric's name if its words stand at an offset of the line. Case
-// does not matter, and a single separator, spaces, or the dot and the space behind an abbreviation, may stand
+// does not matter, and a single separator, spaces, " @", or the dot and the space behind an abbreviation, may stand
 // between the words. It returns 0 if other words stand there.
 func (n *metricName) matchSimilarAt(line string, at int) (end int) {
 	for _, word := range n.words {
 		start, stop := nextCamelPart(line, at)
-		isApart := start-at > 1 && strings.Trim(strings.TrimPrefix(line[at:start], "."), " ") != ""
+		gap := line[at:start]
+		isApart := len(gap) > 1 && gap != " @" && strings.Trim(strings.TrimPrefix(gap, "."), " ") != ""
 		if start == stop || isApart {
 			return 0
 		}

@@ -36,6 +36,7 @@ func TestNamesAsProgramsSpellThem(t *testing.T) {
 		{"mAP", "mAP@0.5: 0.582", 0.582},
 		{"SPS", "charts/SPS: 500", 500},
 		{"hits@10", "MRR: 0.300, Hits@1: 0.2, Hits@10: 0.5", 0.5},
+		{"hits@1", "Hits @10: 0.5\nHits @3: 0.3\nHits @1: 0.2", 0.2},
 		{"cost", "12/21/26 - 06:30.10AM, iter: 001, cost: 0.014646", 0.014646},
 		{"conflicts", "c conflicts             : 5276   (7.2 / sec)\nc decisions/conflicts   : 1.21", 5276},
 		{"kappa", "Cohen's kappa: 0.8", 0.8},

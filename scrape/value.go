@@ -15,6 +15,8 @@ type Value struct {
 	// Label tells values of the same kind and form apart, such as the values of several rows of a
 	// table. It is empty where nothing does.
 	Label string
+	// Objective is set for a test score without a step, which is then counted with the values of that metric.
+	Objective string
 	// Partial says that the number stood on a progress bar that was not full.
 	Partial bool
 
