@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"swath/cli/modelstate"
 	"swath/internal/testutil"
 	"swath/test/harness"
 )
@@ -202,6 +203,9 @@ func (j *job) result(end harness.Outcome, where ...string) result {
 		cell := func(name string) string { return row[slices.Index(rows[0], name)] }
 		values[cell("index")]++
 		r.curves = append(r.curves, fmt.Sprintf("trial %s step %s: %s", cell("index"), cell("step"), cell("value")))
+	}
+	if scores := modelstate.Scores(r.model, j.objective); len(scores) == 0 || scores[0].Metric != j.objective {
+		t.Errorf("the state of the winner's model has the scores %v", scores)
 	}
 	if got := []int{values["0"], values["1"], values["2"]}; !slices.Equal(got, []int{6, 6, 3}) {
 		t.Errorf("the trials have %v values, want one for each epoch, and the last trial stopped after three: %q", got, r.curves)
