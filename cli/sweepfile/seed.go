@@ -207,14 +207,6 @@ func (f *File) SeedName() string {
 	return f.seedForNewSweep().Name
 }
 
-// seedChoices returns the [sweeps.Code.SeedChoices] for a new sweep of the file.
-func (f *File) seedChoices() string {
-	if names := f.FindSeed().Names(); len(names) > 1 {
-		return strings.Join(names, ", ")
-	}
-	return ""
-}
-
 // withSeedName returns parameters as the program gets them.
 func (f *File) withSeedName(params sweeps.Params) sweeps.Params {
 	if _, hasSeed := params[sweeps.SeedParam]; !hasSeed {

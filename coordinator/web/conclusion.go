@@ -66,7 +66,9 @@ func (s *Server) analyzeSweep(r *http.Request, c *coordinator.Coordinator) (*con
 			return nil, err
 		}
 		if where == "" && len(d.parts) == 0 { // the buttons act on one whole sweep
-			found.Check = found.Ranking().SuggestSeedCheck()
+			if !d.sweep.Code.SeedCannotVary {
+				found.Check = found.Ranking().SuggestSeedCheck()
+			}
 			found.MaxSettleTrials = found.Ranking().MaxSettleTrials()
 		}
 		standings := found.Standings()
