@@ -56,7 +56,7 @@ func memoize[T any](d *dataset, key string, compute func() (T, error)) (T, error
 // datasetCache caches the datasets that were used last.
 type datasetCache struct {
 	mu      sync.Mutex
-	bySweep map[string]*cacheEntry
+	entries map[string]*cacheEntry
 }
 
 // cacheEntry holds the dataset of a sweep. Of several requests for the same sweep, only one reads the trials.
@@ -72,22 +72,22 @@ const maxCachedDatasets = 16
 func (d *datasetCache) entryFor(id string) *cacheEntry {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.bySweep == nil {
-		d.bySweep = map[string]*cacheEntry{}
+	if d.entries == nil {
+		d.entries = map[string]*cacheEntry{}
 	}
-	p := d.bySweep[id]
+	p := d.entries[id]
 	if p == nil {
-		if len(d.bySweep) >= maxCachedDatasets {
+		if len(d.entries) >= maxCachedDatasets {
 			var oldest string
-			for other, p := range d.bySweep {
-				if oldest == "" || p.lastUse.Before(d.bySweep[oldest].lastUse) {
+			for other, p := range d.entries {
+				if oldest == "" || p.lastUse.Before(d.entries[oldest].lastUse) {
 					oldest = other
 				}
 			}
-			delete(d.bySweep, oldest)
+			delete(d.entries, oldest)
 		}
 		p = &cacheEntry{}
-		d.bySweep[id] = p
+		d.entries[id] = p
 	}
 	p.lastUse = time.Now()
 	return p
@@ -96,7 +96,7 @@ func (d *datasetCache) entryFor(id string) *cacheEntry {
 func (d *datasetCache) clear() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	clear(d.bySweep)
+	clear(d.entries)
 }
 
 // minDatasetLifetime is the age up to which the trials of a running sweep are always reused. A page that lacks some trials asks

@@ -301,9 +301,11 @@ func (s *Server) serveSweepDetails(w http.ResponseWriter, r *http.Request, c *co
 		return err
 	}
 	secrets := c.SecretsOf(st.Sweep)
-	source := spec.RedactSecretsOf(st.Source, secrets)
+	var source []byte
 	if coordinator.MayReadSecrets(r.Context(), st.By) { // even the owner may share the screen
 		source, secrets = spec.HideInFile(st.Source, spec.SecretsOf(st.Sweep, nil)), secrets.For(command.InOwnersView)
+	} else {
+		source = spec.RedactSecretsOf(st.Source, secrets)
 	}
 	d := sweepDetails{
 		sweepSummary: s.liveSummaryOf(r.Context(), c, st), File: st.File, Source: string(source),

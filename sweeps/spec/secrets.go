@@ -187,6 +187,7 @@ func withoutPrivateComments(source []byte) []byte {
 	if root == nil || root.Style == yaml.FlowStyle {
 		return source
 	}
+	hasChanged := false
 	for i := 0; i+1 < len(root.Content); i += 2 {
 		if !isPrivateKey(root.Content[i].Value) {
 			continue
@@ -205,11 +206,14 @@ func withoutPrivateComments(source []byte) []byte {
 		for n := from; n < to; n++ {
 			if code, _, has := strings.Cut(d.lines[n], "#"); has {
 				d.lines[n] = strings.TrimRight(code, " \t")
-				source = []byte(strings.Join(d.lines, "\n"))
+				hasChanged = true
 			}
 		}
 	}
-	return source
+	if !hasChanged {
+		return source
+	}
+	return []byte(strings.Join(d.lines, "\n"))
 }
 
 // RestoreSecrets puts the values back that were hidden in the file of a sweep, with [SecretsOf].
