@@ -142,6 +142,24 @@ func DefaultColumns(fields Fields, objective sweeps.Objective) []Column {
 	return append(columns, fields.annotationColumns()...)
 }
 
+// WithMainMetrics returns default columns without the metrics that only `metrics: all` asks for, and the names of those. The losses and
+// the objective's test score stay.
+func WithMainMetrics(columns []Column, files ...*spec.Spec) (main []Column, omitted []string) {
+	main = slices.DeleteFunc(columns, func(c Column) bool {
+		name := c.field.metricName()
+		isWanted := func(file *spec.Spec) bool {
+			keepsAll := file.Objective.Name == "" || !file.NamesMetric(sweeps.EveryMetric)
+			return keepsAll || file.NamesMetric(name) || file.IsDerived(name) || sweeps.IsTestTwin(name, file.Objective.Name)
+		}
+		if c.rank != rankMetric || name == "" || sweeps.IsLoss(name) || slices.ContainsFunc(files, isWanted) {
+			return false
+		}
+		omitted = append(omitted, name)
+		return true
+	})
+	return main, sweeps.SortedByRelevance(omitted)
+}
+
 // WithAllMetrics returns default columns with all metrics, the most relevant first. A narrow table drops parameters before them.
 func WithAllMetrics(columns []Column, fields Fields) []Column {
 	columns = slices.DeleteFunc(columns, func(c Column) bool { return c.rank == rankMetric && c.field.metricName() != "" })

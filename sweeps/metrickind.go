@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"swath/internal/datasplit"
 )
 
 // MetricKind says how a recorded number is displayed. It is partly a guess, so it never affects a result, and a query can name any kind.
@@ -136,6 +138,17 @@ func DependsOnLoad(metric string) bool {
 func isTestScore(metric string) bool {
 	words := metricNameWords(metric)
 	return (slices.Contains(words, "test") || slices.Contains(words, "testing")) && !IsSpeedMetric(metric)
+}
+
+// IsLoss reports whether a metric's name is that of a loss.
+func IsLoss(metric string) bool { return strings.Contains(strings.ToLower(metric), "loss") }
+
+// IsTestTwin reports whether a metric is the objective on the test data, as test_acc is for val_acc and for acc.
+func IsTestTwin(metric, objective string) bool {
+	withoutSplit := func(name string) []string {
+		return slices.DeleteFunc(metricNameWords(name), func(word string) bool { return datasplit.Of(word) != datasplit.None })
+	}
+	return isTestScore(metric) && slices.Equal(withoutSplit(metric), withoutSplit(objective))
 }
 
 // MetricRelevance orders metrics by how much a reader of results cares about them: test scores first, then final values, validation scores

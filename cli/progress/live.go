@@ -182,7 +182,7 @@ func formatLastValue(t *sweeps.Trial, file *spec.Spec) string {
 	}
 	for _, name := range append([]string{file.Objective.Name}, sweeps.CurvesFirst(t.Metrics)...) {
 		s, has := t.Metrics[name]
-		isResult := name == file.Objective.Name || file.NamesMetric(name) || strings.Contains(strings.ToLower(name), "loss")
+		isResult := name == file.Objective.Name || file.NamesMetric(name) || sweeps.IsLoss(name)
 		if has && isResult {
 			return name + " " + results.FormatSignificant(s.Last, 4)
 		}

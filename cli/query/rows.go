@@ -6,8 +6,10 @@ import (
 	"io"
 	"slices"
 
+	"swath/internal/plural"
 	"swath/results"
 	"swath/results/analysis"
+	"swath/results/tabular"
 )
 
 // MaxSparklines is the maximum number of trials that get a sparkline in a terminal. Each sparkline requires reading a
@@ -45,8 +47,13 @@ func (w *RowWriter) initColumns(fields results.Fields) (err error) {
 	if w.layout.Columns, err = results.ColumnsFor(w.format, w.columns, fields, results.ObjectiveOf(w.sweeps.Files...)); err != nil {
 		return fmt.Errorf("--columns: %w", err)
 	}
-	if w.AllMetrics && w.columns == "" && !w.format.IsMachineReadable() {
+	switch hasDefaultColumns := w.columns == "" && !w.format.IsMachineReadable(); {
+	case hasDefaultColumns && w.AllMetrics:
 		w.layout.Columns = results.WithAllMetrics(w.layout.Columns, fields)
+	case hasDefaultColumns:
+		var omitted []string
+		w.layout.Columns, omitted = results.WithMainMetrics(w.layout.Columns, w.sweeps.Files...)
+		w.hints = append(w.hints, OmittedMetricsNote(omitted))
 	}
 	if w.Summary != nil {
 		w.Summary.SortParamColumns(w.layout.Columns)
@@ -61,6 +68,14 @@ func (w *RowWriter) initColumns(fields results.Fields) (err error) {
 	}
 	w.batchWriter, err = newBatchWriter(w.out, w.format, w.layout, results.ObjectivesOf(w.sweeps.Files...))
 	return err
+}
+
+// OmittedMetricsNote names the metrics that --all-metrics would add; empty for none.
+func OmittedMetricsNote(names []string) string {
+	if len(names) == 0 {
+		return ""
+	}
+	return "--all-metrics adds " + tabular.Clean(plural.JoinAtMost(names, 4))
 }
 
 // requestedColumns returns the columns to request from the coordinator.

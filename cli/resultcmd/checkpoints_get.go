@@ -18,12 +18,14 @@ import (
 	"swath/cli/config"
 	"swath/cli/console"
 	"swath/cli/home"
+	"swath/cli/modelstate"
 	"swath/cli/progress"
 	"swath/cli/sweepfile"
 	"swath/internal/fileio"
 	"swath/internal/sharedstore"
 	"swath/internal/shell"
 	"swath/proto/wire"
+	"swath/results"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 	"swath/worker/bundle"
@@ -178,7 +180,7 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	case !found.Last && slices.ContainsFunc(uploaded, func(k wire.ListedCheckpoint) bool { return k.Last }):
 		a.Note("it has the trial's best value; --last fetches the last checkpoint, to which a final test score may refer")
 	case found.ValueAmbiguous:
-		a.Note("its score is unknown, because %s\nhint: %s", unclearScoreReason(file), unclearScoreHint)
+		a.printRecordedScores(file, opt.out)
 	default:
 		if note := progress.BestStepNote(file, t, *found, uploaded, shell.Quote(trial)); note != "" {
 			a.Note("%s", note)
@@ -187,26 +189,24 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	return a.printIfJSON(fetchedCheckpoint{checkpointJSON(*found), opt.out})
 }
 
-// printModelWarnings prints the warnings that may affect a trial's model, without their hints. If the ranking has selected the trial, the
-// warnings about other trials count too. With --json, programs get all warnings and hints.
+// printRecordedScores prints what the files in a directory say about their scores, for a checkpoint that has none.
+func (a *commands) printRecordedScores(file *spec.Spec, dir string) {
+	scores := modelstate.Scores(dir, file.Objective.Name)
+	for _, s := range scores {
+		a.Note("%s has %s %s, according to its own state", s.Model, s.Metric, results.FormatNumber(s.Value))
+	}
+	if len(scores) == 0 {
+		a.Note("its score is unknown, because %s\nhint: %s", unclearScoreReason(file), unclearScoreHint)
+	}
+}
+
+// printModelWarnings prints the warnings that may affect a trial's model. If the ranking has selected the trial, the warnings about other
+// trials count too.
 func (a *commands) printModelWarnings(st *sweeps.SweepStatus, t *sweeps.Trial, isRanked bool) {
-	if a.JSON {
-		a.printResultWarnings(st, "")
-		return
-	}
-	hasMore := false
-	for _, w := range st.AllWarnings.ShownWithResults() {
+	a.printBriefWarnings(st, "", func(w sweeps.Warning) bool {
 		affectsRanking := w.Kind != sweeps.WarnReplacedFiles && w.Kind != sweeps.WarnUnlistedLimit
-		isShown := (isRanked && affectsRanking) || sweeps.Warnings{w}.MayAffectResultOf(t.Index)
-		hasMore = hasMore || !isShown || w.Fix != ""
-		if isShown {
-			w.Fix = ""
-			a.PrintWarning("", w)
-		}
-	}
-	if hasMore {
-		a.Note("hint: `swath status %s` shows all warnings and their fixes", shell.Quote(st.Name))
-	}
+		return (isRanked && affectsRanking) || sweeps.Warnings{w}.MayAffectResultOf(t.Index)
+	})
 }
 
 // unclearScoreReason says why a checkpoint has no score, and unclearScoreHint how the next ones get theirs.

@@ -119,8 +119,6 @@ func (a *commands) checkAllMetricsFlag(ctx context.Context, cl *home.Client, lis
 // reportOmittedMetrics names the metrics that --all-metrics would add, and reports whether there are any.
 func (a *commands) reportOmittedMetrics(catalog sweeps.MetricCatalog) bool {
 	names := catalog.UnlistedMetrics()
-	if len(names) > 0 {
-		a.Note("note: --all-metrics adds %s", tabular.Clean(plural.JoinAtMost(names, 4)))
-	}
+	a.query.PrintHints([]string{query.OmittedMetricsNote(names)})
 	return len(names) > 0
 }

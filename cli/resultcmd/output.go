@@ -10,6 +10,7 @@ import (
 	"swath/cli/home"
 	"swath/cli/progress"
 	"swath/cli/query"
+	"swath/internal/shell"
 	"swath/results"
 	"swath/results/analysis"
 	"swath/sweeps"
@@ -55,21 +56,41 @@ func (a *commands) printResultWarnings(st *sweeps.SweepStatus, prefix string) {
 	}
 }
 
-// printQueryWarnings is printResultWarnings for a query, which also says if the objective has no value, and lists the candidates if it is ambiguous.
+// printBriefWarnings prints some of the warnings that affect the results, without the hints that the run has already given. With --json,
+// programs get all warnings and hints.
+func (a *commands) printBriefWarnings(st *sweeps.SweepStatus, prefix string, isShown func(sweeps.Warning) bool) {
+	if a.JSON {
+		a.printResultWarnings(st, prefix)
+		return
+	}
+	hasMore := false
+	for _, w := range st.AllWarnings.ShownWithResults() {
+		hasMore = hasMore || !isShown(w) || w.Fix != ""
+		if isShown(w) {
+			w.Fix = ""
+			a.PrintWarning(prefix, w)
+		}
+	}
+	if hasMore {
+		a.Note("hint: `swath status %s` shows all warnings and their fixes", shell.Quote(st.Name))
+	}
+}
+
+// printQueryWarnings is printBriefWarnings for a query, which also says if the objective has no value, and lists the candidates if it is ambiguous.
 func (a *commands) printQueryWarnings(ctx context.Context, cl *home.Client, set *query.SweepSet) {
 	for i, st := range set.Sweeps {
 		file := set.Files[i]
 		prefix := ""
-		list := st.AllWarnings.ShownWithResults()
+		shown := *st
 		switch {
 		case len(set.Sweeps) > 1:
 			prefix = st.Name + ": "
 		case st.MayBe.WithholdWinner() && !a.JSON:
-			list = list.WithoutKind(sweeps.WarnAmbiguous)
+			shown.AllWarnings = st.AllWarnings.WithoutKind(sweeps.WarnAmbiguous)
 			a.Note("%s", analysis.AmbiguityText(st.Name, file.Objective.Name, file.IsDerived(file.Objective.Name), st.MayBe))
 		}
-		list = append(list, progress.MissingMetricWarnings(ctx, cl, st, file)...)
-		for _, w := range list {
+		a.printBriefWarnings(&shown, prefix, func(sweeps.Warning) bool { return true })
+		for _, w := range progress.MissingMetricWarnings(ctx, cl, st, file) {
 			a.PrintWarning(prefix, w)
 		}
 	}

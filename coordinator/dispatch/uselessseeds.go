@@ -65,7 +65,7 @@ func hasDistinctiveLoss(metrics map[string]sweeps.Summary) bool {
 	}
 	for name, curve := range metrics {
 		isPrecise := min(digits(curve.Min), digits(curve.Max)) >= minDigits
-		if strings.Contains(strings.ToLower(name), "loss") && curve.Count >= minValues && curve.Min < curve.Max && isPrecise {
+		if sweeps.IsLoss(name) && curve.Count >= minValues && curve.Min < curve.Max && isPrecise {
 			return true
 		}
 	}

@@ -191,3 +191,55 @@ func TestTheTimeOfATrialThatResumedOnItsOwnCountsAllAttempts(t *testing.T) {
 	}
 	swath("results s --where metrics.duration_s>=1 --columns x --format csv").Want(t, 0).WantStdout(t, "\n2\n")
 }
+
+func TestATestScoreWithoutAStepBelongsToTheValidationBeforeIt(t *testing.T) {
+	t.Parallel()
+	const script = `e=0; for v in 5 9 7 6 4; do e=$((e + 1)); printf 'Validation:\nMRR: 0.%s\n' $1$v; [ $((e % 2)) = 1 ] || printf 'Test:\nMRR: 0.%s\n' ${1}0$e; done`
+	for _, keys := range []string{"", "metrics: all\n", "metrics: [test_MRR]\n"} {
+		swath := scoredSweep(t, script, "{name: MRR, goal: maximize}", keys)
+		swath("run FILE --http off").Want(t, 0).WantStdout(t, "MRR 0.29", "test_MRR 0.202")
+	}
+}
+
+const savesInOut = "env: {OUT: '${checkpoints}'}\n"
+
+func TestATestScoreNamesItsModel(t *testing.T) {
+	t.Parallel()
+	const script = `e=0; for loss in 3 1 2; do e=$((e + 1)); echo $e >$OUT/model-$e
+echo "{\"step\": $e, \"metrics\": {\"loss\": $loss$1}}" >>$SWATH_REPORT; echo "{\"step\": $e, \"checkpoint\": \"model-$e\"}" >>$SWATH_REPORT; sleep 1; done
+echo test_loss=7$1`
+	scoredSweep(t, script, "{name: loss}", savesInOut)("run FILE --http off").Want(t, 0).WantStdout(t, "of the last model, unless")
+}
+
+func TestAModelWithoutAScoreHasThatOfItsOwnState(t *testing.T) {
+	t.Parallel()
+	const script = `cd $OUT; mkdir checkpoint-8; state=checkpoint-8/trainer_state.json
+echo '{"global_step": 8, "log_history": [{"step": 8, "eval_loss": 0.125}]}' >$state; touch -t 202001010000 $state
+echo epoch=1 eval_loss=2; echo epoch=2 eval_loss=$1`
+	swath := scoredSweep(t, script, "{name: eval_loss}", savesInOut)
+	swath("run FILE --http off").Want(t, 0)
+	swath("checkpoints get s/best --out "+filepath.Join(t.TempDir(), "model")).Want(t, 0).WantStderr(t, "checkpoint-8 has eval_loss 0.125")
+}
+
+func TestTheTableOfAllMetricsHasTheMainOnes(t *testing.T) {
+	t.Parallel()
+	swath := scoredSweep(t, "echo epoch=1 train_loss=$1 val_acc=$1 test_acc=$1 test_f1=$1 grad_norm=$1 size=$1", "{name: val_acc, goal: maximize}", "metrics: [all, size]\n")
+	swath("run FILE --http off").Want(t, 0)
+	o := swath("results s").Want(t, 0).WantStdout(t, "train_loss", "val_acc", "test_acc", "size").WantStderr(t, "--all-metrics adds test_f1, grad_norm")
+	if strings.Contains(o.Out, "grad_norm") {
+		t.Errorf("the table is\n%s", o.Out)
+	}
+	swath("results s --all-metrics").Want(t, 0).WantStdout(t, "grad_norm")
+	swath("results s --format csv").Want(t, 0).WantStdout(t, "grad_norm")
+}
+
+func TestAQueryRepeatsWarningsWithoutTheirAdvice(t *testing.T) {
+	t.Parallel()
+	swath := scoredSweep(t, `printf '{"a": {"loss": %s}, "b": {"loss": 5}}\n' $1`, "{name: loss}", "")
+	swath("run FILE --http off").Want(t, 0).WantStderr(t, "hint:")
+	for _, query := range []string{"results s", "series s"} {
+		if o := swath(query).Want(t, 0).WantStderr(t, "warning:", "swath status s"); strings.Count(o.Err, "hint:") != 1 {
+			t.Errorf("%s prints\n%s", query, o.Err)
+		}
+	}
+}
