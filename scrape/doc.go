@@ -37,4 +37,18 @@
 //
 // The set of rules is complete: with each further rule, the effect of a change becomes less predictable. Fix a rule that misreads a number,
 // with an example in the tests, but add none. For output that no rule reads, the user selects the line with `read`.
+//
+// # Special cases
+//
+//   - An objective, a constrained metric, an input of a derived metric and an unlisted metric have the unit of the sweep's first value. Other listed
+//     metrics have the unit of each trial's first value.
+//   - "Eval loss" matches val_loss only if the script prints no curve as "Val loss". best_val_acc does not match val_acc.
+//   - In a path, / and . are interchangeable, and a last part named value, score or result may be omitted. Rows and records with an epoch or a step
+//     form a curve, and so does a list without labels in a result file.
+//   - A value labeled "test" that is the only one at its step is also recorded as the final value, because it may be the last validation. No value is
+//     set aside if the script prints only one score, or if the metric has `read`, `pattern` or `mean`.
+//   - With `mean`, a fold that is printed again replaces its earlier value, lines about single classes count only if nothing else matches, and a mean
+//     that the script prints is the result.
+//   - A metric that is reported once stays a single value when a trial continues another one, unless each continuation adds one epoch, or the method
+//     is PBT. So a script that evaluates only once in a continuation of several epochs gets no curve.
 package scrape

@@ -44,4 +44,33 @@
 //   - tabular.Wrap, unwrappedLine, and code that trims a prefix to compose a message change only the layout.
 //   - In the dashboard, withoutRepetitions hides the lines of `swath explain` that a trial's page shows elsewhere.
 //   - In Python, CALL_TERMS and the searches of trial logs for "swath warning:" and "in _load" adapt messages for a caller without a sweep file.
+//
+// # Hung trials
+//
+// A trial is reported once its silence has lasted five minutes, ten of its intervals, and twice as long as any pause after which a trial of its sweep
+// continued. One that still prints is reported if it has no new step, and has run ten times as long as any finished trial. The default stop needs at
+// least three values, and a silence of three such pauses. It spares a trial that evaluates its model after a training of the usual length. If no
+// complete trial has the same planned length, the next shorter length counts. The retry of a crash is also stopped once it has gone without a new
+// step for longer than any finished trial ran, so that the sweep ends. See hang.go.
+//
+// # Choosing an objective
+//
+// A minimum, a maximum or a deviation ranks below a mean of the same quantity, and precision and recall rank below their F1 score. A name with words
+// of both goals, such as loss_iou, implies none, and times and counts are no scores. If the only validation or test scores have an unknown goal, the
+// user is asked, and no training score is chosen. If the choice is no validation metric, a search waits for its first trial, because a faster one may
+// have given up early. See chooseobjective.go.
+//
+// # Shared models
+//
+// An attempt takes over a model that is older than itself if it loads it, and one of these holds (takeover.go):
+//
+//   - It saves that file, or another of its numbered series. A member of the series that the script, its command or a parameter names is an input.
+//   - Several trials write that file.
+//   - It exits with 0 without a score, although other trials have one, or although it has found a numbered checkpoint.
+//   - It repeats the score of the trial that saved the model.
+//
+// A retry may take over its own trial's model if its epochs continue. Otherwise the model becomes private, and the trial trains again, with the
+// trials that were pruned after it began. A model that the trials of a local run only overwrite one after another stays in the project, and each
+// trial's last version becomes its checkpoint. A model also cannot be private if the system has no links, the home has no room, or the first two
+// trials with their own copy crash. With added outputs, an interrupted trial starts over, unless its script uses its checkpoint directory.
 package sweeps

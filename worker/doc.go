@@ -103,4 +103,45 @@
 //     search paths and devices (recordedenv.go).
 //   - If a sweep has no snapshot of its code, a worker without the same files returns the trial, and gets no more of that sweep. Each worker
 //     adapts the paths in a saved Python function to its own machine (functioncopy.go).
+//
+// # Limits of measurements
+//
+//   - A trial's duration leaves out waiting, setup, work after the checkpoint that it resumed from, and attempts that started over. If the script
+//     resumes from a directory of its own, only a listed curve shows that; without one, the duration is an estimate from all attempts.
+//   - A paused container or virtual machine counts as suspended only after ten seconds, because a busy machine looks the same. The keeper does the
+//     measuring, so the time counts if only the script is stopped. An attempt that is lost with its worker cannot report its suspensions.
+//   - The total memory is sampled up to ten times a second, and the kernel adds the peak of the largest process. A peak below about 50 MB is missed
+//     if it follows the last sample. The loaded parts of a mapped file count like other memory.
+//   - If the driver never lists a trial's processes, as in many containers, its GPU memory is what the device has gained since its start. That is
+//     unknown on a shared GPU, and inexact if another program allocates memory meanwhile.
+//
+// # Limits of change tracking
+//
+//   - An edit that is undone before the trial ends goes unnoticed.
+//   - Python's record of opened files needs Python 3.8, and does not work with `python -I`. A Python function records up to 200 files. Inputs are
+//     compared except for files that trials write or only copy, hidden files, credentials, documents, and paths with "cache".
+//   - A local trial gets the submitted text of an edited file only through Python's open, or if the command names it as a shell script that does not
+//     use $0. Files that the trials rewrite are left alone. After such an edit, trials do not preload imports, have no git commit, and stay on this
+//     machine. They take the edit if all of them have failed so far.
+//   - A trial that runs during an edit may load the file late. Unless its record rules that out, it is marked as edited, and is not reused.
+//   - In data, a file that appears while trials run counts as a cache. A change of a hidden file, a README, a license, a cache or a growing log
+//     causes a warning, but keeps the winner. The sample of the files that are not small has up to 128 MiB.
+//   - Packages are not compared if they are editable installations or tools such as pip, or if the command selects its own interpreter, as `uv run`
+//     does. Build labels such as +cu121 are ignored.
+//   - `gpus: auto` sees only those files outside the project that Python reads, which excludes safetensors. Without Python's record, it sees only the
+//     project.
+//
+// # Shared or copied data
+//
+// Rented machines often have cloned disks, so a worker's directory can look like the user's without being shared. The data therefore counts as shared
+// only if it matched the submitted files at the first check, or if the coordinator confirms that its own files have changed too. Otherwise, the
+// worker verifies its files or downloads them. Sweeps and code versions get separate copies through hard links; without those, they share one
+// read-only directory. A link that points outside the data is replaced by its target.
+//
+// # Views
+//
+// An output outside the working directory, such as ../results, is stored as _up/results. PWD and PYTHONPATH follow the view, while UV_PROJECT keeps
+// `uv run` in the project. A directory with over 20,000 files that also holds outputs or the script has links to its subdirectories, so a recursive
+// search misses files there. A resumed trial needs the path at which it saved, so `extend --resume` on a sweep without `resume` continues the trials
+// of a slot one after the other.
 package worker

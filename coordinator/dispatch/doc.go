@@ -107,4 +107,45 @@
 //	    ended on the last. The programs of two attempts never meet on one port.
 //	I18 A trial counts as the retry of a crash only until it has ended.
 //	I19 A sweep past its soft time limit has no new trial to start.
+//
+// # Special cases of failures
+//
+// The manual's page on fault tolerance has the main rules. These are their exceptions:
+//
+//   - SIGINT, SIGTERM and KeyboardInterrupt get no second chance, because someone has probably ended the trial on purpose. SIGKILL is a crash,
+//     because it may come from a daemon that frees memory. The sweeps of swath.optimize neither wait nor give second chances.
+//   - Errors that differ only in numbers count as the same, except in a grid, for divergence, and in sweeps that never wait. All transient errors
+//     count as one. A missing file or a denied permission is a system error, but not a transient one.
+//   - A sweep that is about to end also waits, after 10 crashes in a row before any metric, or 3 transient ones. The delay between its tries doubles
+//     from a second to five minutes. A wait lasts at least a minute after transient errors, and another minute after a restart of the coordinator.
+//     Before a pause, at least three tries are new trials, in case the failed configurations are the cause.
+//   - A pause for the first failures or for a missing objective ends if a trial that is still running finishes. If those trials all failed on one
+//     worker before any metric, it also ends, once, when another worker is free. Hyperband and PBT never pause for a missing objective.
+//   - A grid postpones the pause while fewer than 100 trials have failed, all before any metric, and with only one or two values of a parameter.
+//   - A trial keeps its first error if an automatic retry fails with another one before its first metric, although the crashed attempt had a metric.
+//     The same holds if a probe is cancelled, or if a second chance after an error that is not transient resumes and reports nothing new, or fails
+//     later.
+//   - The files of a crashed attempt stay under replaced/ among the artifacts until the retry has a result. The model stays if the retry saved none.
+//   - A trial that fails on a shared GPU before its first metric gets one free retry on a whole GPU.
+//   - A failure on one machine of a multi-node trial is charged once, and only if the script failed.
+//
+// Experiments have these exceptions:
+//
+//   - A worker is suspended only if another one is free or runs the same sweep, or after ten unexplained failures in a sweep with finished trials.
+//   - After timeouts and out-of-memory errors, only one trial is retried, and the worker is never drained, because it may just be smaller. A trial
+//     that timed out starts over, so that it gets no more time than the others.
+//   - Divergence, exit code 64 and multi-node trials start no experiment, and a lack of memory does not count against a GPU. If the failed trial had
+//     several GPUs, its sweep avoids all of them. For a failed self-check, one failure and one proof are enough.
+//   - The delay between the tries of a worker on probation doubles from one minute to ten if it is suspended, and to an hour if it is excluded. A
+//     reconnection or an edit of the sweep ends the delay.
+//
+// # Special cases of sharing
+//
+//   - With `gpus: auto`, a step quadruples the number of trials if they have barely slowed down. The rate is how often a running trial reports the
+//     objective, or else the trials' durations. A lower number stops no trial. A GPU is not refilled while another sweep waits, so sweeps take turns.
+//     NVIDIA's MPS is not used, because stopping one trial could then harm the others.
+//   - A machine runs one trial of a sweep at a time once several trials, and over a quarter of the finished ones, have run again for a port. A line
+//     about a port or memory that a trial also logs alone is ignored.
+//   - Trials with `gpus: 0` do not count toward a fair share when the next trial may use a GPU. Among sweeps of equal priority, only one worker is
+//     reserved at a time.
 package dispatch

@@ -47,4 +47,24 @@
 // The tests of results/calibration measure the error rates.
 //
 // The package is pure: it uses no clock, disk or network, and its random generators have fixed seeds.
+//
+// # Special cases
+//
+//   - A stopped trial never counts in a define-by-run sweep. Failed and unfinished seeds carry no penalty. A trial that `extend` made longer competes
+//     with the largest budget of ASHA or Hyperband.
+//   - A settled winner keeps the first row even if its score is worse than the next mean. Groups and figures leave out the fresh seeds. The score's
+//     interval uses the larger of two variances: that of the fresh seeds, and that pooled with the winner's other seeds.
+//   - In settling, a configuration with a diverged seed cannot win, unless all have one. A trial that is extended afterward wins if it beats the
+//     settled winner's mean, or that winner's results on the same seeds.
+//   - In a sweep of more than 2,000 trials without `settle`, `swath best` estimates the noise from the leading configurations only.
+//   - A trial that ran with the script's default seed counts as one seed of a check; an unknown default is taken for 0. A seed that the sweep file
+//     fixes is varied only if the user chooses it or there is no other, and never by `repeat`. A check leaves out a baseline that has no result, has
+//     diverged or is infeasible.
+//   - The gain over the baseline uses all seeds if only one of the two has added seeds, in a settled grid, and if the winner already had several. Its
+//     interval then allows for the selection among all configurations.
+//   - After early stopping, effects are computed at the last step that all trials reached.
+//   - For importances, each dataset is scaled to the same variance, and extreme results are clipped. The sampler adds chains until each share is
+//     stable to ±0.03. A wider range is advised only for a parameter that explains 3% of the variance, and whose winner lies in the outer quarter.
+//   - Seeds, folds, output paths and secrets are no constants. A sweep's mean in `swath compare A B`, and the dashboard's mean curves, include the
+//     trials of all values of a changed constant.
 package analysis

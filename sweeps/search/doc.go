@@ -27,4 +27,16 @@
 // needs more trials.
 //
 // [CMAES] learns how numbers depend on each other, but needs more trials.
+//
+// # Special cases
+//
+//   - If `run_cap` allows fewer than 50 configurations, a fifth of them are initial points. A range such as 0 to 0.99 is spread by the logarithm of
+//     the distance from 1, which suits momentum and discount factors. Lists of numbers are ordered.
+//   - In [Bayes], a running trial counts with its best value so far once it has a quarter as many values as the longest complete trial. That needs a
+//     search space in the file, one reported objective that is ranked by its best value, and no metric constraints.
+//   - In a define-by-run sweep, a pruned trial never counts among the better half.
+//   - For a pruner, a new curve begins when the step decreases, as in cross-validation. With `last` or `mean`, other trials only have to reach the
+//     best trial's final result. A trial that is certain to violate a constraint is compared with all trials.
+//   - A gap of NaN must have at least `min_iter` values, or more than `patience`, to count as divergence. Without the guard, a trial that has had no
+//     finite value runs for half as long as the best complete trial.
 package search

@@ -32,4 +32,7 @@
 //
 // An edited sweep keeps all versions of its file. Each version owns a range of indices (see [Plan.ContinueAfterVersion]), so a trial of an
 // earlier version is still computed from that version. A new version skips the configurations that the sweep already has.
+//
+// An ended sweep continues with another objective, or with several winners, only if every finished trial is inside the new space. A grid or random
+// search without early stopping survives a mistyped objective if its first finished trial printed any score, so a second typo loses no trials.
 package spec

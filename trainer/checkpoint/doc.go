@@ -36,4 +36,10 @@
 //	32 bytes   SHA-256 of all before
 //
 // examples/builtin/checkpoint.py also reads this format.
+//
+// # Skipped checkpoints
+//
+// A trainer skips the checkpoint after an epoch if saving would take over a tenth of its time. It skips none of up to 8 MiB, none if checkpoint_every
+// is set, and none if the sweep keeps the best epochs of a derived objective. If the sweep keeps best epochs, the trainer holds the best epoch's
+// weights in memory, and writes them if it has skipped a checkpoint, is stopped, or diverges. Such a model has no optimizer state.
 package checkpoint

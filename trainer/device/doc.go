@@ -9,4 +9,7 @@
 // This package keeps the GPU's copies of that memory. The first training step records the launches of all its nets, and later
 // steps replay them. Models, data, metrics and checkpoints are the same on every device. Because only the helper loads the
 // driver, the swath binary stays statically linked.
+//
+// A trial whose GPU is full does not fall back to the CPU. It waits for up to five minutes to start there, and then fails as out of memory. The
+// DCGAN's swd and diversity are computed on the GPU, always in float32, and take about 140 MB of its memory with the default parameters.
 package device
