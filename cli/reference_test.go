@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"go/ast"
@@ -59,7 +60,7 @@ func TestReference(t *testing.T) {
 type page struct {
 	t      *testing.T
 	blocks []string
-	// describedAt maps the row of a setting, or of a flag with a long description, to the first command that has it, to which later commands link.
+	// describedAt maps the row of a flag or a parameter to a link to the place that describes it, so that each description stands once.
 	describedAt map[string]string
 }
 
@@ -130,18 +131,15 @@ func (p *page) commands() {
 		"- The path of a sweep file means its latest sweep, as in `sweep.yaml`, `sweep.yaml/3` and `sweep.yaml/best`. Only `rm` needs the name.\n" +
 		"- The sweep name is optional for read-only commands such as `results`, `status` and `plot`. They default to the latest sweep of the\n" +
 		"  current directory, on this machine or on the coordinator of the last `swath login`, and print its name.\n" +
-		"- A file or a directory selects your own latest sweep, and a note names another user's newer one. If you have none, it selects\n" +
-		"  another user's sweep, and a note names the owner.\n" +
-		"- A name means the same sweep in every directory. If that sweep is from another project, and the current one has a sweep whose name differs\n" +
-		"  only in its number, a note names both. A note also names a successor, which the same file or a later line with `--vary` has started.\n" +
-		"- If your sweep was renamed because another user had its name, that name still means the other user's sweep, and a note says so.\n" +
-		"  A change by that name is refused, even with `--yes`: use the sweep's ID.\n" +
+		"- A file or a directory selects your own latest sweep, or else another user's. A name means the same sweep in every directory.\n" +
+		"  A note tells you if you may have meant another sweep.\n" +
 		"- `ls`, `pause`, `resume`, `cancel`, `clean` and `rm` accept several names, patterns such as `'vit-*'`, and `--by USER`.\n" +
 		"  A change asks at most once, with a table of all sweeps and their owners. In a change, a researcher's patterns match only its\n" +
 		"  own sweeps, while those of other roles match everybody's.\n" +
-		"- Results go to standard output, and everything else to standard error. For JSON output, see [Scripts and coding agents](scripting.md).\n" +
-		"- If no coordinator is running, commands read and change the swath home directory directly. `rerun` and `resume` then run the\n" +
-		"  sweep to its end, as `run` does.")
+		"- Results go to standard output, and everything else to standard error. Every command that prints results, except `logs` and\n" +
+		"  `library show`, accepts [`--json`](scripting.md). It prints one object, or one line for each item, unless the command's table says otherwise.\n" +
+		"- If no coordinator is running, commands read and change the swath home directory directly. `extend`, `rerun` and `resume` then run the\n" +
+		"  trials themselves, as `run` does.")
 	var index [][]string
 	for _, group := range root.Groups() {
 		var links []string
@@ -154,7 +152,13 @@ func (p *page) commands() {
 	}
 	p.table(index, "Group", "Commands")
 	p.add("## Global flags")
-	p.flags(root, root.PersistentFlags())
+	p.flags(root, []flagGroup{{flags: root.PersistentFlags()}})
+	for _, section := range p.settingSections() {
+		for _, f := range section.flags {
+			name, description := flagRow(section.cmd, f)
+			p.describedAt[name+description] = configurationLink
+		}
+	}
 	for _, group := range root.Groups() {
 		p.add("## " + group.ID)
 		for _, cmd := range root.Commands() {
@@ -175,34 +179,55 @@ func (p *page) command(cmd *cobra.Command) {
 		return
 	}
 	p.add("### " + cmd.CommandPath())
-	p.add(plain(cmd.Short) + ".")
+	if cmd.Name() == "completion" {
+		p.completion(cmd)
+		return
+	}
 	p.fence("text", strings.TrimSpace(cmd.UseLine()+"\n"+varyUseLine(cmd)))
 	if len(cmd.Aliases) > 0 {
 		p.add("Aliases: " + code(strings.Join(cmd.Aliases, "`, `")))
 	}
-	for _, block := range indentedLines.FindAllString(sweepArgument.ReplaceAllString(cmd.Long, ""), -1) {
+	description := cmp.Or(cmd.Long, cmd.Short+".") // the long one begins with what the short one says
+	for _, block := range indentedLines.FindAllString(sweepArgument.ReplaceAllString(description, ""), -1) {
 		if block = strings.TrimRight(block, "\n"); block[0] == ' ' || block[0] == '\t' {
 			p.fence("text", dedent(dedent(block, "\t"), "  "))
-		} else if strings.HasPrefix(block, "#") { // cobra's own help has headings
-			p.add(strings.TrimLeft(block, "# "))
 		} else {
 			p.add(plain(block))
 		}
 	}
-	groups := flagGroups(cmd)
-	for _, g := range groups {
-		if len(groups) > 1 {
-			p.add(g.title + ":")
-		}
-		p.flags(cmd, g.flags)
-	}
-	if cmd.Example != "" {
+	p.flags(cmd, flagGroups(cmd))
+	if examples := ownExamples(cmd); examples != nil {
 		p.add("Examples:")
-		p.fence("text", dedent(cmd.Example, "  "))
+		p.fence("text", strings.Join(examples, "\n"))
 	}
 	for _, sub := range cmd.Commands() {
 		p.command(sub)
 	}
+}
+
+// ownExamples returns the examples of a command, except for those of its subcommands, which have their own sections.
+// It returns none if the only one is the command's name.
+func ownExamples(cmd *cobra.Command) (examples []string) {
+	if cmd.Example == "" || strings.TrimSpace(cmd.Example) == cmd.CommandPath() {
+		return nil
+	}
+	for line := range strings.SplitSeq(dedent(cmd.Example, "  "), "\n") {
+		if !slices.ContainsFunc(cmd.Commands(), func(sub *cobra.Command) bool { return strings.HasPrefix(line, sub.CommandPath()) }) {
+			examples = append(examples, line)
+		}
+	}
+	return examples
+}
+
+// completion replaces cobra's help texts, which are nearly the same for each shell.
+func (p *page) completion(cmd *cobra.Command) {
+	var shells []string
+	for _, sub := range cmd.Commands() {
+		shells = append(shells, sub.Name())
+	}
+	p.fence("text", cmd.CommandPath()+" "+strings.Join(shells, "|")+" [--no-descriptions]")
+	p.add("Print a script with which your shell completes swath's commands. `--no-descriptions` omits the descriptions of the completions.\n" +
+		"`swath completion SHELL --help` explains how to install the script. In bash, `source <(swath completion bash)` loads it for one session.")
 }
 
 func (p *page) scripting() {
@@ -224,31 +249,49 @@ func (p *page) scripting() {
 
 var stepNumber = regexp.MustCompile(`^(\d)\. `)
 
-func (p *page) flags(cmd *cobra.Command, flags *pflag.FlagSet) {
+// plainJSON matches the descriptions of --json that say no more than the top of the page.
+var plainJSON = regexp.MustCompile(`^print (JSON, one object|(a|one) JSON object|one line of JSON|JSON, one line per \w+|each [a-z ]+ as a line of JSON)$`)
+
+// flags adds one table for all groups. It links to flags that are described elsewhere, unless they are in the first group and
+// no earlier command has them.
+func (p *page) flags(cmd *cobra.Command, groups []flagGroup) {
 	var rows [][]string
-	repeated := map[string][]string{} // names of flags, by the command that describes them
-	flags.VisitAll(func(f *pflag.Flag) {
-		value, usage := pflag.UnquoteUsage(f)
-		name := code(strings.TrimSpace("--" + f.Name + " " + value))
-		if f.Shorthand != "" {
-			name = code("-"+f.Shorthand) + ", " + name
-		}
-		description := plain(usage) + defaultOf(cmd, f)
-		if first, ok := p.describedAt[name+description]; ok {
-			repeated[first] = append(repeated[first], code("--"+f.Name))
-			return
-		}
-		const minLinkedLength = 60 // a shorter description is quicker to read than a link
-		if slices.Contains(config.Keys, f.Name) || len(description) >= minLinkedLength {
-			p.describedAt[name+description] = cmd.CommandPath()
-		}
-		rows = append(rows, []string{name, description})
-	})
-	for _, first := range slices.Sorted(maps.Keys(repeated)) {
-		link := fmt.Sprintf("as in [%s](#%s)", code(first), strings.ReplaceAll(first, " ", "-"))
-		rows = append(rows, []string{strings.Join(repeated[first], ", "), link})
+	repeated := map[string][]string{} // names of flags, by the link to their description
+	for i, g := range groups {
+		g.flags.VisitAll(func(f *pflag.Flag) {
+			if f.Name == "json" && plainJSON.MatchString(f.Usage) {
+				return
+			}
+			name, description := flagRow(cmd, f)
+			link, described := p.describedAt[name+description]
+			if described && (i > 0 || link != configurationLink) {
+				repeated[link] = append(repeated[link], code("--"+f.Name))
+				return
+			}
+			if len(description) >= minLinkedLength && f.Name != "json" {
+				p.describedAt[name+description] = fmt.Sprintf("as in [%s](#%s)", code(cmd.CommandPath()), strings.ReplaceAll(cmd.CommandPath(), " ", "-"))
+			}
+			rows = append(rows, []string{name, description})
+		})
+	}
+	for _, link := range slices.Sorted(maps.Keys(repeated)) {
+		rows = append(rows, []string{strings.Join(repeated[link], ", "), link})
 	}
 	p.table(rows, "Flag", "Description")
+}
+
+const (
+	configurationLink = "see [Configuration](configuration.md#settings)"
+	minLinkedLength   = 35 // a shorter description is quicker to read than a link
+)
+
+func flagRow(cmd *cobra.Command, f *pflag.Flag) (name, description string) {
+	value, usage := pflag.UnquoteUsage(f)
+	name = code(strings.TrimSpace("--" + f.Name + " " + value))
+	if f.Shorthand != "" {
+		name = code("-"+f.Shorthand) + ", " + name
+	}
+	return name, plain(usage) + defaultOf(cmd, f)
 }
 
 // defaultOf returns the end of a flag's description. As in the help, a zero value is not shown.
@@ -276,34 +319,52 @@ func (p *page) configuration() {
 	p.add("A setting of type list has `NAME=VALUE` items. Repeat the flag, write a list or a mapping in the file, or separate the items with\n" +
 		"spaces in the environment variable.")
 	p.add("## Settings")
+	for _, section := range p.settingSections() {
+		var rows [][]string
+		for _, f := range section.flags {
+			kind := strings.NewReplacer("stringArray", "list", "int", "integer", "bool", "boolean").Replace(f.Value.Type())
+			_, usage := pflag.UnquoteUsage(f)
+			variable := variableOf(f.Name)
+			// The help names some variables, which have a column of their own here.
+			usage = strings.NewReplacer(" ("+variable+")", "", "("+variable+"; ", "(").Replace(usage)
+			rows = append(rows, []string{code(f.Name), code(variable), kind, plain(usage) + defaultOf(section.cmd, f)})
+		}
+		p.add("### " + section.title)
+		if section.cmd.HasParent() {
+			p.add(fmt.Sprintf("These settings apply to [`swath %s`](commands.md#swath-%[1]s), and to other commands that have the same flag.", section.cmd.Name()))
+		}
+		p.table(rows, "Key", "Environment variable", "Type", "Description")
+	}
+}
+
+// settingSection is a command, with the settings that no earlier section has.
+type settingSection struct {
+	title string
+	cmd   *cobra.Command
+	flags []*pflag.Flag
+}
+
+func (p *page) settingSections() (sections []settingSection) {
 	root := fullRoot()
 	seen := map[string]bool{}
-	for _, section := range [][2]string{{"All commands", ""}, {"Workers", "worker"}, {"Coordinator", "coordinator"}, {"Local runs", "run"}} {
-		cmd, _, err := root.Find(strings.Fields(section[1]))
+	for _, names := range [][2]string{{"All commands", ""}, {"Workers", "worker"}, {"Coordinator", "coordinator"}, {"Local runs", "run"}} {
+		cmd, _, err := root.Find(strings.Fields(names[1]))
 		if err != nil {
 			p.t.Fatal(err)
 		}
-		var rows [][]string
+		section := settingSection{title: names[0], cmd: cmd}
 		for _, key := range config.Keys {
 			if f := cmd.LocalFlags().Lookup(key); f != nil && !seen[key] {
 				seen[key] = true
-				kind := strings.NewReplacer("stringArray", "list", "int", "integer", "bool", "boolean").Replace(f.Value.Type())
-				_, usage := pflag.UnquoteUsage(f)
-				variable := variableOf(key)
-				// The help names some variables, which have a column of their own here.
-				usage = strings.NewReplacer(" ("+variable+")", "", "("+variable+"; ", "(").Replace(usage)
-				rows = append(rows, []string{code(key), code(variable), kind, plain(usage) + defaultOf(cmd, f)})
+				section.flags = append(section.flags, f)
 			}
 		}
-		p.add("### " + section[0])
-		if section[1] != "" {
-			p.add(fmt.Sprintf("These settings apply to [`swath %s`](commands.md#swath-%[1]s), and to other commands that have the same flag.", section[1]))
-		}
-		p.table(rows, "Key", "Environment variable", "Type", "Description")
+		sections = append(sections, section)
 	}
 	if len(seen) != len(config.Keys) {
 		p.t.Errorf("only these settings were found as flags: %v", seen)
 	}
+	return sections
 }
 
 func variableOf(key string) string {
@@ -567,7 +628,13 @@ func (p *page) trainers() {
 			if param.Choices != nil {
 				kind = code(strings.Join(param.Choices, "`, `"))
 			}
-			params = append(params, []string{code(param.Name), kind, code(fmt.Sprint(param.Default)), plain(param.Help)})
+			description := plain(param.Help)
+			if link, ok := p.describedAt[description]; ok {
+				description = link
+			} else if len(description) >= 2*minLinkedLength {
+				p.describedAt[description] = fmt.Sprintf("as for [%s](#%[1]s-parameters)", name)
+			}
+			params = append(params, []string{code(param.Name), kind, code(fmt.Sprint(param.Default)), description})
 			if param.Adjustable {
 				adjustable = append(adjustable, code(param.Name))
 			}
