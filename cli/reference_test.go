@@ -60,7 +60,7 @@ func TestReference(t *testing.T) {
 type page struct {
 	t      *testing.T
 	blocks []string
-	// describedAt maps the row of a flag or a parameter to a link to the place that describes it, so that each description stands once.
+	// describedAt maps the row of a flag, a key or a parameter to a link to the place that describes it, so that each description stands once.
 	describedAt map[string]string
 }
 
@@ -126,20 +126,19 @@ func fullRoot() *cobra.Command {
 
 func (p *page) commands() {
 	root := fullRoot()
-	p.add("`swath COMMAND --help` prints the same descriptions. See also [Configuration](configuration.md) and [Exit codes](exit-codes.md).")
-	p.add("- Specify a trial by its ID or as `SWEEP/INDEX`.\n" +
+	p.add("`swath COMMAND --help` describes a command with all its flags. See also [Configuration](configuration.md) and [Exit codes](exit-codes.md).")
+	p.add("- Specify a trial as `SWEEP/INDEX`, by its ID or a prefix of it, or in most commands as `SWEEP/best`.\n" +
 		"- The path of a sweep file means its latest sweep, as in `sweep.yaml`, `sweep.yaml/3` and `sweep.yaml/best`. Only `rm` needs the name.\n" +
 		"- The sweep name is optional for read-only commands such as `results`, `status` and `plot`. They default to the latest sweep of the\n" +
 		"  current directory, on this machine or on the coordinator of the last `swath login`, and print its name.\n" +
 		"- A file or a directory selects your own latest sweep, or else another user's. A name means the same sweep in every directory.\n" +
 		"  A note tells you if you may have meant another sweep.\n" +
 		"- `ls`, `pause`, `resume`, `cancel`, `clean` and `rm` accept several names, patterns such as `'vit-*'`, and `--by USER`.\n" +
-		"  A change asks at most once, with a table of all sweeps and their owners. In a change, a researcher's patterns match only its\n" +
-		"  own sweeps, while those of other roles match everybody's.\n" +
+		"  In a change, a researcher's patterns match only their own sweeps.\n" +
 		"- Results go to standard output, and everything else to standard error. Every command that prints results, except `logs` and\n" +
 		"  `library show`, accepts [`--json`](scripting.md). It prints one object, or one line for each item, unless the command's table says otherwise.\n" +
 		"- If no coordinator is running, commands read and change the swath home directory directly. `extend`, `rerun` and `resume` then run the\n" +
-		"  trials themselves, as `run` does.")
+		"  trials themselves, as `run` does. Their flags for slots, resources, disk and the dashboard apply only then.")
 	var index [][]string
 	for _, group := range root.Groups() {
 		var links []string
@@ -155,8 +154,10 @@ func (p *page) commands() {
 	p.flags(root, []flagGroup{{flags: root.PersistentFlags()}})
 	for _, section := range p.settingSections() {
 		for _, f := range section.flags {
-			name, description := flagRow(section.cmd, f)
-			p.describedAt[name+description] = configurationLink
+			if !slices.Contains(commonFlags, f.Name) { // most users need those, so they are described here too
+				name, description := flagRow(section.cmd, f)
+				p.describedAt[name+description] = "see [Configuration](configuration.md#settings)"
+			}
 		}
 	}
 	for _, group := range root.Groups() {
@@ -171,8 +172,12 @@ func (p *page) commands() {
 
 var indentedLines = regexp.MustCompile(`(?m)(^[ \t].*\n?)+|(^[^ \t\n].*\n?)+`)
 
-// sweepArgument matches the sentences that many help texts share, and that the top of the page has once.
-var sweepArgument = regexp.MustCompile(`(?m)^SWEEP may be the path of a sweep file\.( It defaults to the latest sweep [^.]*\.)?$`)
+// sharedSentences matches the sentences that many help texts share, and that the top of the page has once.
+var sharedSentences = regexp.MustCompile(strings.ReplaceAll(strings.Join([]string{
+	`(?m)^SWEEP may be the path of a sweep file\.( It defaults to the latest sweep [^.]*\.)?$`,
+	`TRIAL is SWEEP/INDEX, SWEEP/best, a trial ID or a prefix of one\.( \b)?`,
+	`If no coordinator is running, this process runs [^.]*\. The flags for slots[^.]*\.`,
+}, "|"), " ", `\s`))
 
 func (p *page) command(cmd *cobra.Command) {
 	if cmd.Hidden {
@@ -188,8 +193,8 @@ func (p *page) command(cmd *cobra.Command) {
 		p.add("Aliases: " + code(strings.Join(cmd.Aliases, "`, `")))
 	}
 	description := cmp.Or(cmd.Long, cmd.Short+".") // the long one begins with what the short one says
-	for _, block := range indentedLines.FindAllString(sweepArgument.ReplaceAllString(description, ""), -1) {
-		if block = strings.TrimRight(block, "\n"); block[0] == ' ' || block[0] == '\t' {
+	for _, block := range indentedLines.FindAllString(sharedSentences.ReplaceAllString(description, ""), -1) {
+		if block = strings.TrimRight(block, " \n"); block[0] == ' ' || block[0] == '\t' {
 			p.fence("text", dedent(dedent(block, "\t"), "  "))
 		} else {
 			p.add(plain(block))
@@ -206,9 +211,9 @@ func (p *page) command(cmd *cobra.Command) {
 }
 
 // ownExamples returns the examples of a command, except for those of its subcommands, which have their own sections.
-// It returns none if the only one is the command's name.
+// It returns none if the only one has no flag, and so adds nothing to the usage line.
 func ownExamples(cmd *cobra.Command) (examples []string) {
-	if cmd.Example == "" || strings.TrimSpace(cmd.Example) == cmd.CommandPath() {
+	if !strings.Contains(cmd.Example, "\n") && !strings.Contains(cmd.Example, " -") && !strings.Contains(cmd.Example, ">") {
 		return nil
 	}
 	for line := range strings.SplitSeq(dedent(cmd.Example, "  "), "\n") {
@@ -250,25 +255,24 @@ func (p *page) scripting() {
 var stepNumber = regexp.MustCompile(`^(\d)\. `)
 
 // plainJSON matches the descriptions of --json that say no more than the top of the page.
-var plainJSON = regexp.MustCompile(`^print (JSON, one object|(a|one) JSON object|one line of JSON|JSON, one line per \w+|each [a-z ]+ as a line of JSON)$`)
+var plainJSON = regexp.MustCompile(`^print (JSON, one object|(a|one) JSON object|one line of JSON|JSON, one line per (\w+|.* or worker)|` +
+	`each [a-z ]+ as a line of JSON|(the address|the path of the report|what was \w+) as a JSON object)$`)
 
-// flags adds one table for all groups. It links to flags that are described elsewhere, unless they are in the first group and
-// no earlier command has them.
+// flags adds one table for all groups, with links for the flags that are described elsewhere.
 func (p *page) flags(cmd *cobra.Command, groups []flagGroup) {
 	var rows [][]string
 	repeated := map[string][]string{} // names of flags, by the link to their description
-	for i, g := range groups {
+	for _, g := range groups {
 		g.flags.VisitAll(func(f *pflag.Flag) {
 			if f.Name == "json" && plainJSON.MatchString(f.Usage) {
 				return
 			}
 			name, description := flagRow(cmd, f)
-			link, described := p.describedAt[name+description]
-			if described && (i > 0 || link != configurationLink) {
+			if link, ok := p.describedAt[name+description]; ok {
 				repeated[link] = append(repeated[link], code("--"+f.Name))
 				return
 			}
-			if len(description) >= minLinkedLength && f.Name != "json" {
+			if len(description) >= minLinkedLength {
 				p.describedAt[name+description] = fmt.Sprintf("as in [%s](#%s)", code(cmd.CommandPath()), strings.ReplaceAll(cmd.CommandPath(), " ", "-"))
 			}
 			rows = append(rows, []string{name, description})
@@ -280,10 +284,8 @@ func (p *page) flags(cmd *cobra.Command, groups []flagGroup) {
 	p.table(rows, "Flag", "Description")
 }
 
-const (
-	configurationLink = "see [Configuration](configuration.md#settings)"
-	minLinkedLength   = 35 // a shorter description is quicker to read than a link
-)
+// minLinkedLength is the length from which a repeated description becomes a link. A shorter one is quicker to read.
+const minLinkedLength = 35
 
 func flagRow(cmd *cobra.Command, f *pflag.Flag) (name, description string) {
 	value, usage := pflag.UnquoteUsage(f)
@@ -319,6 +321,7 @@ func (p *page) configuration() {
 	p.add("A setting of type list has `NAME=VALUE` items. Repeat the flag, write a list or a mapping in the file, or separate the items with\n" +
 		"spaces in the environment variable.")
 	p.add("## Settings")
+	p.add("A setting applies to every command that has its flag.")
 	for _, section := range p.settingSections() {
 		var rows [][]string
 		for _, f := range section.flags {
@@ -331,7 +334,7 @@ func (p *page) configuration() {
 		}
 		p.add("### " + section.title)
 		if section.cmd.HasParent() {
-			p.add(fmt.Sprintf("These settings apply to [`swath %s`](commands.md#swath-%[1]s), and to other commands that have the same flag.", section.cmd.Name()))
+			p.add(fmt.Sprintf("These are flags of [`swath %s`](commands.md#swath-%[1]s).", section.cmd.Name()))
 		}
 		p.table(rows, "Key", "Environment variable", "Type", "Description")
 	}
@@ -375,17 +378,9 @@ func variableOf(key string) string {
 }
 
 func (p *page) environment() {
-	var variables []string
-	for _, key := range config.Keys {
-		if name := variableOf(key); name != "" {
-			variables = append(variables, code(name))
-		}
-	}
-	slices.Sort(variables)
 	p.add("## Settings")
-	p.add("Each of these variables sets the flag of the same name, so `SWATH_LOG_QUOTA` sets `--log-quota`. [Configuration](configuration.md)\n" +
-		"describes them. These settings have no variable: " + code(strings.Join(config.KeysWithoutEnv, "`, `")) + ".")
-	p.add(strings.Join(variables, ",\n"))
+	p.add("Most flags of workers and coordinators have a variable, so `SWATH_LOG_QUOTA` sets `--log-quota`.\n" +
+		"[Configuration](configuration.md#settings) lists them all.")
 	p.section("cli/config/doc.go", "Other variables")
 	p.add("## Trial environment")
 	p.add("The [trainer protocol](trainer-protocol.md#trial-environment) lists the variables that every trial gets.")
@@ -406,7 +401,9 @@ func (p *page) exitCodes() {
 func (p *page) trainerProtocol() {
 	const file = "trainer/protocol/doc.go"
 	for _, m := range regexp.MustCompile(`(?m)^// # (.+)$`).FindAllStringSubmatch(p.read(file), -1) {
-		p.section(file, m[1])
+		if m[1] != "Implementation notes" {
+			p.section(file, m[1])
+		}
 	}
 }
 
@@ -543,7 +540,15 @@ func (p *page) keys(keys map[string]*jsonSchema, prefix string) {
 		p.add("### " + code(prefix+name))
 		p.add("Type: " + key.kind())
 		p.add(about)
-		p.table(key.nested(), "Key", "Type", "Description")
+		rows := key.nested()
+		for _, row := range rows {
+			if link, ok := p.describedAt[row[0]+row[2]]; ok {
+				row[2] = link
+			} else if len(row[2]) >= minLinkedLength {
+				p.describedAt[row[0]+row[2]] = fmt.Sprintf("As in [`%s`](#%[1]s).", name)
+			}
+		}
+		p.table(rows, "Key", "Type", "Description")
 		if hasExample {
 			p.add("Example: " + example)
 		}
@@ -555,6 +560,8 @@ var (
 	// definition matches the indent, @property, name, signature and docstring of a function or class that ruff has formatted.
 	definition = regexp.MustCompile(`(?ms)^( *)(@property\n *)?(?:def|class) (\w+)(.*?):\n(?: +"""(.*?)""")?`)
 	selfArg    = regexp.MustCompile(`\bself(, )?`)
+	// argumentsOfRun matches the keyword arguments that submit shares with run.
+	argumentsOfRun = regexp.MustCompile(`(?s)    trials: .*    directions: [^\n]*\n`)
 	// literalBlock matches an example in a docstring.
 	literalBlock = regexp.MustCompile(`::\n\n((?:    .*\n+)*    .*)`)
 )
@@ -588,6 +595,9 @@ func (p *page) python() {
 					p.add("### " + code(name))
 				case indent == "" && strings.Contains(index, exported):
 					p.add("### " + code("swath."+name))
+					if name == "submit" { // its docstring refers to run for the other arguments
+						signature = argumentsOfRun.ReplaceAllString(signature, "    ...,\n")
+					}
 					p.fence("py", "swath."+name+signature)
 				case class != "" && name[0] != '_':
 					p.add("#### " + code(class+"."+name))

@@ -72,23 +72,15 @@ func (a *commands) dispatchCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "dispatch",
 		Short: "Measure how many trials per second a coordinator dispatches",
-		Long: `Measure dispatch throughput. A coordinator starts in a separate process, with temporary files in the
-swath home, and runs a sweep of no-op trials (the command true). The time runs from submission to the
-last result. Every state change is synced to disk before it is reported, unless --no-sync is given.
+		Long: `Measure how many no-op trials (the command true) a temporary coordinator runs per second, from submission to the
+last result.
 
-Each trial is a process, as in a real sweep. For comparison, three bare loops start the same processes
-without swath, at the same concurrency, before and after the sweep. The first discards the output, the
-second writes it to files, and the third is xargs -P, if it is installed. With --no-spawn, workers start
-no processes, which measures swath's own overhead. Add --simulate to measure only the coordinator.
-
---people divides the trials among that many users, with one sweep each, to exercise fair-share
-scheduling. --output makes every trial print output.
+For comparison, two bare loops and xargs -P start the same processes without swath. --no-spawn measures swath's
+own overhead, and with --simulate, only the coordinator's.
 
 A second, short sweep of 50 ms trials measures how long a slot is idle before a prefetched trial starts.`,
 		Example: `  swath bench dispatch
-  swath bench dispatch --no-spawn --trials 100000 --json
-  swath bench dispatch --no-spawn --trials 1000000 --restart
-  swath bench dispatch --no-spawn --simulate --workers 1000 --slots 1 --people 50 --trials 200000 --output 100`,
+  swath bench dispatch --no-spawn --restart`,
 		Args: app.ExactArgs(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			opt.hasSlots = cmd.Flags().Changed("slots")

@@ -42,15 +42,11 @@ func (a *commands) ingestCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ingest",
 		Short: "Measure how many metric values per second a coordinator records",
-		Long: `Measure metric ingestion. A coordinator starts in a separate process, with temporary files in the swath
-home, and receives the data points of typical training runs (a loss and an accuracy every 50 ms) in
-batches of 1000, as from a worker. The time runs from the first point sent to the last point
-acknowledged. A point is acknowledged once it is on disk. Bytes per point are based on the size of
-metrics.db up to its last used page, including free pages but not space reserved for growth.`,
-		Example: `  swath bench ingest
-  swath bench ingest --points 10000000 --attempts 100 --json`,
-		Args: app.ExactArgs(0, "no arguments"),
-		RunE: func(cmd *cobra.Command, _ []string) error { return a.runIngest(cmd.Context(), opt) },
+		Long: `Measure how many metric values per second a coordinator writes to disk. They arrive in batches of 1000, as from
+typical training runs. Bytes per point count metrics.db up to its last used page.`,
+		Example: `  swath bench ingest`,
+		Args:    app.ExactArgs(0, "no arguments"),
+		RunE:    func(cmd *cobra.Command, _ []string) error { return a.runIngest(cmd.Context(), opt) },
 	}
 	f := cmd.Flags()
 	f.IntVar(&opt.points, "points", 5_000_000, "total points to send")

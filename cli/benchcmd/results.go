@@ -55,18 +55,16 @@ func (a *commands) resultsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "results",
 		Short: "Measure the latency of queries over finished trials",
-		Long: `Measure query latency. The benchmark creates a swath home with a finished sweep, starts a coordinator,
-and runs typical queries, each as a separate swath process: the 10 best trials (cold and warm), a filter
-with two conditions, and a grouping by two parameters. Each time covers the whole command and is the
-median of several runs. On a busy machine, compare CPU times. Memory is the peak of the coordinator plus
-that of the command, minus the coordinator's memory before the first query.
+		Long: `Measure the latency of typical queries over a finished sweep: the 10 best trials, a filter with two conditions,
+and a grouping by two parameters. Each time covers a whole swath process, and is the median of several runs.
+Memory is the peak of the coordinator plus that of the command, minus the coordinator's memory before the first
+query.
 
 Without --json, it also measures a CSV export of all trials, the series of one trial, and how much one
 query per second slows metric ingestion.`,
-		Example: `  swath bench results --trials 100000
-  swath bench results --trials 1000000 --json`,
-		Args: app.ExactArgs(0, "no arguments"),
-		RunE: func(cmd *cobra.Command, _ []string) error { return a.runResults(cmd.Context(), opt) },
+		Example: `  swath bench results --trials 100000`,
+		Args:    app.ExactArgs(0, "no arguments"),
+		RunE:    func(cmd *cobra.Command, _ []string) error { return a.runResults(cmd.Context(), opt) },
 	}
 	f := cmd.Flags()
 	f.IntVar(&opt.trials, "trials", 1_000_000, "number of finished trials")

@@ -43,12 +43,10 @@ func (a *commands) scaleCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "scale",
 		Short: "Measure a coordinator's CPU and memory use with many workers",
-		Long: `Measure the cost of many workers. A coordinator starts in a separate process, and simulated workers
-connect to it over shared TCP connections, each with its own session and heartbeats. Once all are
-connected, the benchmark measures the coordinator's CPU and memory use. Workers are idle, unless --trial
-sets a duration: each worker then runs trials of that duration, one after another.`,
+		Long: `Measure a coordinator's CPU and memory use once many simulated workers have connected. They share TCP
+connections, but each has its own session and heartbeats.`,
 		Example: `  swath bench scale
-  swath bench scale --workers 10000 --trial 30s --seconds 30 --json`,
+  swath bench scale --trial 30s`,
 		Args: app.ExactArgs(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.runScale(cmd.Context(), opt) },
 	}

@@ -27,23 +27,19 @@ func (a *commands) searchCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "search",
 		Short: "Compare the regret of the search methods",
-		Long: `Compare search methods on instant test problems that behave like training runs: diverging learning
-rates, conditional and irrelevant hyperparameters, plateaus, noise, and recorded runs of a Vision
-Transformer. The benchmark prints the median regret over seeds (the gap between the best trial and the
-optimum) after a quarter, half and all of the trials. The last lines show the geometric mean over all
-problems, and how swath's methods compare with the rival's.
+		Long: `Compare search methods on instant test problems that behave like training runs. The benchmark prints the median
+regret over seeds (the gap between the best trial and the optimum) after a quarter, half and all of the trials.
+The last lines show the geometric mean over all problems.
 
---models takes the problems from a directory of recorded models instead. bench/search/models has
-scikit-learn, LightGBM and XGBoost models. Their regret is relative to that of a typical random trial.
-The models in bench/search/models/curves have learning curves, so asha and hyperband start with short
-runs, and a rival may prune. --trials 20 then means the epochs of 20 full training runs.
+bench/search/models has recorded scikit-learn, LightGBM and XGBoost models for --models. Their regret is
+relative to that of a typical random trial. The models in bench/search/models/curves have learning curves, so
+asha and hyperband start with short runs, and a rival may prune. --trials 20 then means the epochs of 20 full
+training runs.
 
---rival is a command that runs another search library; bench/search/optuna_rival.py runs Optuna. Names
-in --methods that swath does not know are passed to the rival.`,
+Names in --methods that swath does not know are passed to the rival.`,
 		Example: `  swath bench search
-  swath bench search --parallel 1,8 --seeds 20 --rival 'python3 bench/search/optuna_rival.py' --record searches.jsonl
-  swath bench search --models bench/search/models --trials 50 --seeds 8
-  swath bench search --models bench/search/models/curves --trials 20 --methods random,bayes,asha,hyperband`,
+  swath bench search --rival 'python3 bench/search/optuna_rival.py'
+  swath bench search --models bench/search/models`,
 		Args: app.ExactArgs(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.runSearch(cmd.Context(), opt) },
 	}

@@ -27,13 +27,12 @@ func (a *commands) trainCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "train --model NAME",
 		Short: "Measure the training speed of a built-in trainer",
-		Long: `Train the model of a built-in trainer on random images, and print the median time per step (forward,
-backward and update), the FLOPS, their share of this machine's peak, and the peak memory. No dataset
-is needed.
+		Long: `Train the model of a built-in trainer on random images, and print the median time per step (forward, backward
+and update), the FLOPS, their share of this machine's peak, and the peak memory.
 
-Measure on an idle machine. bench/torch has the equivalent PyTorch scripts.`,
+bench/torch has the equivalent PyTorch scripts.`,
 		Example: `  swath bench train --model vit --threads 2
-  swath bench train --model vit --threads 1 --param patch_size=8 --param heads=16 --json`,
+  swath bench train --model vit --param patch_size=8`,
 		Args: app.ExactArgs(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.runTrain(cmd.Context(), opt) },
 	}

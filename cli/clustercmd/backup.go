@@ -27,16 +27,14 @@ func (a *commands) backupCommand() *cobra.Command {
 	return a.WithJSONFlag("one object", &cobra.Command{
 		Use:   "backup FILE",
 		Short: "Back up all sweeps to one file, even while they are running",
-		Long: `Write a consistent snapshot of all sweeps to one tar file: trials, metrics, logs, checkpoints, and the
-code and data that were submitted. Sweeps keep running. If no coordinator is running, the swath home is
-read directly. Checkpoints on shared storage (--shared-checkpoints) are not included.
+		Long: `Write a consistent snapshot of all sweeps to one tar file: trials, metrics, logs, checkpoints, and the code and
+data that were submitted. Sweeps keep running. Checkpoints on shared storage (--shared-checkpoints) are not
+included.
 
-The coordinator's disk needs room for a copy of state.db and metrics.db. To use the backup, see
-swath restore.`,
-		Example: `  swath backup sweeps.tar
-  swath backup /mnt/nas/swath-$(date +%F).tar --coordinator 127.0.0.1:7420`,
-		Args: app.ExactArgs(1, "the file to write"),
-		RunE: func(cmd *cobra.Command, args []string) error { return a.writeBackup(cmd.Context(), args[0]) },
+The coordinator's disk needs room for a copy of state.db and metrics.db. See also swath restore.`,
+		Example: `  swath backup sweeps.tar`,
+		Args:    app.ExactArgs(1, "the file to write"),
+		RunE:    func(cmd *cobra.Command, args []string) error { return a.writeBackup(cmd.Context(), args[0]) },
 	})
 }
 
@@ -92,21 +90,18 @@ func (a *commands) restoreCommand() *cobra.Command {
 directory of swath coordinator --backup-to. From a directory, the latest backup is used unless you
 specify one of its files.
 
-A coordinator on the restored home resumes the sweeps as of the backup. If it has the old coordinator's
-address, workers reconnect and resend the missing data of their running trials. Do not run the old
-coordinator at the same time. It shuts down when it learns of its replacement, from the backup directory
-or from a worker. The command lists the clients that the restored home admits.
+A coordinator on the restored home resumes the sweeps as of the backup. If it has the old coordinator's address,
+workers reconnect and resend the missing data of their running trials. Do not run the old coordinator at the
+same time.
 
 With --sweep, restore one removed sweep with its trials, metrics, logs, artifacts and checkpoints. The
 coordinator uses its latest backup that contains the sweep, unless you specify BACKUP. An unfinished
 sweep is restored as cancelled; continue it with swath resume.
 
-Backups do not include checkpoints on shared storage. A restored home or sweep uses those that still exist.`,
+Checkpoints on shared storage are used if they still exist.`,
 		Example: `  swath restore sweeps.tar --home /srv/swath
-  swath restore /mnt/nas/swath --home /srv/swath
   swath coordinator --home /srv/swath
-  swath restore --sweep vit-heads
-  swath restore sweeps.tar --sweep vit-heads --name vit-heads-old`,
+  swath restore --sweep vit-heads`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if opt.sweep != "" && len(args) == 0 {
 				return nil

@@ -32,19 +32,17 @@ func (a *commands) coordinatorCommand() *cobra.Command {
 		Use:         "coordinator",
 		Short:       "Run the server that schedules trials and stores results",
 		Annotations: app.LongLivedAnnotation,
-		Long: `Run a coordinator until it is stopped. When it is ready, it prints its address, and the dashboard's
-address on standard error. Unfinished sweeps resume. Workers may connect and disconnect at any time. You
-can also restart the coordinator at any time: running trials continue, and no results are lost.
+		Long: `Run a coordinator (server), which schedules trials and stores results. When it is ready, it prints its address,
+and the dashboard's address on standard error. You can restart it at any time: running trials continue, and no
+results are lost.
 
 On a loopback address, it accepts only your account and root. On any other address, it requires TLS and
-authentication, and prints the command with which workers join. swath token create prints more such
-commands. For swath ui on other machines, add --http 0.0.0.0:7421. Repeat --listen and --http at every start.
+authentication, and prints the command with which workers join. For swath ui on other machines, add --http
+0.0.0.0:7421. Repeat --listen and --http at every start.
 
 It prints tokens only to a terminal, to a file that only its owner can read, or inside JSON.`,
 		Example: `  swath coordinator
-  swath coordinator --listen 127.0.0.1:7420 --home /srv/swath
   swath coordinator --listen 0.0.0.0:7420 --http 0.0.0.0:7421
-  swath coordinator --listen 0.0.0.0:7420 --advertise swath.lab:7420 --hide-tokens
   swath coordinator --listen 0.0.0.0:7420 --launch slurm -- -p gpu`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			return app.ExactArgs(0, "no arguments")(cmd, sshhosts.TakeLauncherArgs(cmd, args))

@@ -88,14 +88,12 @@ func (a *commands) dataFetchCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "fetch NAME",
 		Short: "Download a public dataset into the data directory",
-		Long: `Download a dataset, verify its checksum and unpack it. An interrupted download resumes. A file with the
-correct checksum is not downloaded again.
+		Long: `Download a dataset, verify its checksum and unpack it. An interrupted download resumes.
 
-For afhq, the dog faces of the DCGAN sweeps, it names the authors' download and its license. Once afhq.zip is in the data directory, it unpacks that.`,
-		Example: `  swath data fetch cifar10
-  swath data fetch cifar10 --url https://mirror.example/cifar-10-binary.tar.gz`,
-		Args: app.ExactArgs(1, "one dataset"),
-		RunE: func(cmd *cobra.Command, args []string) error { return a.fetchDataset(cmd.Context(), args[0], opt) },
+For afhq, the dog faces of the DCGAN sweeps, it explains how to get the authors' download.`,
+		Example: `  swath data fetch cifar10`,
+		Args:    app.ExactArgs(1, "one dataset"),
+		RunE:    func(cmd *cobra.Command, args []string) error { return a.fetchDataset(cmd.Context(), args[0], opt) },
 	}
 	cmd.Flags().StringVar(&opt.url, "url", "", "download from this `URL` instead of the published source")
 	cmd.Flags().StringVar(&opt.sha256, "sha256", "", "expect this `CHECKSUM` instead of the published one")

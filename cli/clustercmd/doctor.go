@@ -32,10 +32,9 @@ After a login over SSH, it checks that coordinator. It exits with code 1 if it f
 
 On each GPU, it also compares training steps of the built-in trainers with the CPU, and prints the
 speed of both. A GPU that fails this self-check is a warning.`,
-		Example: `  swath doctor
-  swath doctor --coordinator 127.0.0.1:7420`,
-		Args: app.ExactArgs(0, "no arguments"),
-		RunE: func(cmd *cobra.Command, _ []string) error { return a.runDoctor(cmd.Context()) },
+		Example: `  swath doctor`,
+		Args:    app.ExactArgs(0, "no arguments"),
+		RunE:    func(cmd *cobra.Command, _ []string) error { return a.runDoctor(cmd.Context()) },
 	}
 	return a.WithJSONFlag("one line per check", cmd)
 }

@@ -46,11 +46,10 @@ func (a *commands) slurmCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "slurm [-- SBATCH-ARGS...]",
 		Short: "Start workers as Slurm jobs while trials are waiting",
-		Long: `Submit a Slurm job for each worker that waiting trials need, until the command is stopped. Each job
-requests the CPUs, memory, GPUs and time in the sweep file. Jobs that no node could run are not
-submitted. Pending jobs are cancelled if no trial needs them, or if they have outdated options. An idle
-worker exits and releases its allocation. Preempted trials resume elsewhere, which does not count as a
-retry. With --once, update the jobs and exit, for example from cron.
+		Long: `Submit a Slurm job for each worker that waiting trials need, until the command is stopped. Each job requests the
+CPUs, memory, GPUs and time in the sweep file. Jobs that no node could run are not submitted. Pending jobs are
+cancelled if no trial needs them, or if they are outdated. An idle worker exits. Preempted trials resume
+elsewhere, which does not count as a retry.
 
 The nodes must be able to reach the coordinator, and share a file system with the swath binary and the
 swath home. Arguments after -- are passed to sbatch. swath up --launch slurm does the same in the
@@ -112,14 +111,13 @@ func (a *commands) kubernetesCommand() *cobra.Command {
 		Aliases: []string{"k8s"},
 		Short:   "Start workers as Kubernetes jobs while trials are waiting",
 		Long: `Create a Kubernetes job for each worker that waiting trials need, until the command is stopped. Each job
-requests the CPUs, memory and GPUs in the sweep file. An idle worker exits. The pods must be able to
-reach the coordinator, and the image must contain swath and the trials' dependencies. Arguments after --
-are passed to kubectl, whose configuration selects the cluster. Jobs that have not started are deleted if
-no trial needs them, or if they have an outdated image or pod template.`,
-		Example: `  swath launch kubernetes --image registry.lab/train:7 --max 20 -- --namespace=lab
-  swath launch kubernetes --image registry.lab/train:7 --pod pod.yaml --dry-run`,
-		Args: onlyAfterDashes("kubectl"),
-		RunE: func(cmd *cobra.Command, args []string) error { return a.launchKubernetes(cmd.Context(), args, opt) },
+requests the CPUs, memory and GPUs in the sweep file. An idle worker exits. The pods must be able to reach the
+coordinator, and the image must contain swath and the trials' dependencies. Arguments after -- are passed to
+kubectl, whose configuration selects the cluster. Pending jobs are deleted if no trial needs them, or if they
+are outdated.`,
+		Example: `  swath launch kubernetes --image registry.lab/train:7 --max 20 -- --namespace=lab`,
+		Args:    onlyAfterDashes("kubectl"),
+		RunE:    func(cmd *cobra.Command, args []string) error { return a.launchKubernetes(cmd.Context(), args, opt) },
 	}
 	opt.addFlags(cmd.Flags())
 	cmd.Flags().StringVar(&opt.image, "image", "", "container `IMAGE` with swath and the trials' dependencies")

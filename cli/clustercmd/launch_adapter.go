@@ -34,8 +34,7 @@ ADAPTER is a program with three commands. The source repository has examples in 
   list            prints a line for each job that has not ended: the ID, then
                   waiting, stuck or running, then an optional reason.
   cancel ID       ends a job.`,
-		Example: `  swath launch with ./gridengine.sh --max 20 -- -q gpu.q
-  swath launch with ./pbs.sh --time 12h --dry-run`,
+		Example: `  swath launch with ./gridengine.sh --max 20 -- -q gpu.q`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			switch dash := cmd.ArgsLenAtDash(); {
 			case len(args) == 0 || dash == 0:

@@ -36,8 +36,7 @@ URL is the address of Ray's dashboard (default RAY_API_SERVER_ADDRESS, then RAY_
 http://127.0.0.1:8265). Ray's token is read from RAY_AUTH_TOKEN, the file in RAY_AUTH_TOKEN_PATH, or
 ~/.ray/auth_token. RAY_JOB_HEADERS adds HTTP headers as JSON, for example for a proxy.`,
 		Example: `  swath launch ray http://ray-head:8265 --max 20
-  swath launch ray --resource accelerator_type:A100=0.001 --runtime-env '{"pip": ["torch"]}'
-  swath launch ray --dry-run`,
+  swath launch ray --resource accelerator_type:A100=0.001 --runtime-env '{"pip": ["torch"]}'`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 {
 				return fmt.Errorf("unexpected argument %q\nhint: pass only the URL of Ray's dashboard", args[1])

@@ -21,17 +21,16 @@ func (a *commands) loginCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "login ssh://HOST|HOST:PORT/TOKEN",
 		Short: "Log in to a coordinator on another machine",
-		Long: `With ssh://HOST, use the coordinator that runs under your account on that host, such as a Slurm login node.
-swath copies its binary there and connects through your ssh command, so you need no token or open port.
-All commands then use that coordinator, including run, ui and backup. --home selects this machine.
+		Long: `Log in to a coordinator on another machine. With ssh://HOST, it is the one that runs under your account there.
+swath copies its binary there and connects through your ssh command, so you need no token or open port. All
+commands then use that coordinator, including run, ui and backup. --home selects this machine.
 
 Otherwise, exchange a token from swath token create --role researcher --name NAME for a client certificate, which is renewed automatically.
 Commands then use this coordinator, except that swath run still trains on this machine; swath submit uses the coordinator's workers.
 If a sweep is not found at the coordinator, commands look in your local swath home.
 --coordinator, --home, and a coordinator that is running on your swath home take precedence.
 
-If the coordinator's address changes, log in with the new address and no token. If you are already logged
-in, a used-up or expired token is only a warning.`,
+If the coordinator's address changes, log in with the new address and no token.`,
 		Example: `  swath login ssh://anna@cluster
   swath login gpu-box:7420/` + exampleToken + `
   swath login new-box:7420`,

@@ -26,8 +26,7 @@ func (a *commands) usageCommand() *cobra.Command {
 trials, slot hours and GPU hours. A trial counts as one slot, or as one per GPU and machine. A quota
 follows its value after a slash.`,
 		Example: `  swath usage
-  swath usage --since 7d
-  swath usage --since all --json`,
+  swath usage --since 7d`,
 		Args: app.ExactArgs(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.printUserUsage(cmd.Context(), opt) },
 	}

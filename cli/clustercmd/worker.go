@@ -30,22 +30,19 @@ func (a *commands) workerCommand() *cobra.Command {
 		Use:         "worker",
 		Short:       "Run trials on this machine for a coordinator",
 		Annotations: app.LongLivedAnnotation,
-		Long: `Run a coordinator's trials, --slots at a time, until the worker is stopped. It prints one line when the
-coordinator has accepted it. If the connection is lost, trials keep running, their metrics are buffered
-on disk, and the worker reconnects. A worker that was killed adopts its trials when it is restarted with
-the same swath home. SIGTERM or Ctrl-C stops and requeues the trials, which does not count as a retry.
-The worker then waits for their checkpoints and ignores further signals, except a second Ctrl-C in a terminal.
+		Long: `Run a coordinator's trials, --slots at a time, until the worker is stopped. If the connection is lost, trials
+keep running, their metrics are buffered on disk, and the worker reconnects. A worker that was killed adopts its
+trials when it is restarted with the same swath home. SIGTERM or Ctrl-C stops and requeues the trials, which
+does not count as a retry. The worker then waits for their checkpoints, unless you press Ctrl-C again.
 
-To authenticate a new machine, pass a token with --join. The token is needed only once, but may stay in
-a service's command line. It is hidden from the process list.
+A new machine needs --join only once. The token is hidden from the process list, and may stay in a service's
+command line.
 
-The worker offers the CPUs and memory that it may use, within container, Slurm and systemd limits;
---cpus and --memory override them. It offers the GPUs that nvidia-smi, rocm-smi or amd-smi lists and
-that CUDA_VISIBLE_DEVICES or ROCR_VISIBLE_DEVICES allows; --gpus narrows the choice. A GPU gets no trials
-while another program or worker needs it. Each trial sees only its assigned GPUs.`,
+By default, the worker offers all CPUs and memory within its container, Slurm and systemd limits, and the GPUs
+that nvidia-smi, rocm-smi or amd-smi lists and CUDA_VISIBLE_DEVICES or ROCR_VISIBLE_DEVICES allows. A GPU gets
+no trials while another program or worker needs it. Each trial sees only its assigned GPUs.`,
 		Example: `  swath worker --coordinator 127.0.0.1:7420
-  swath worker --coordinator 127.0.0.1:7420 --gpus device=0,2 --label zone=lab
-  SWATH_DATA=~/datasets swath worker --coordinator 127.0.0.1:7420
+  swath worker --gpus device=0,2 --label zone=lab
   swath worker --join gpu-box:7420/` + exampleToken,
 		Args: app.ExactArgs(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.runWorker(cmd.Context(), opt) },

@@ -21,9 +21,8 @@ func (a *commands) workersCommand() *cobra.Command {
 		Use:   "workers",
 		Short: "List the workers that are connected or have trials",
 		Long: `List the workers that are connected or have trials. REASON shows a worker's main problem, such as an exclusion
-from a sweep, and details follow the table. A worker that stops responding or is killed is listed as lost
-for a day, or until it returns or the coordinator restarts. A drained worker is listed until you undo the drain,
-and --json omits all other lost workers. A worker that is refused for its release is listed for an hour after its last try.`,
+from a sweep, and details follow the table. A worker that stops responding is listed as lost for up to a day.
+--json omits lost workers, unless they are drained.`,
 		Example: `  swath workers`,
 		Args:    app.ExactArgs(0, "no arguments"),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return a.listWorkers(cmd.Context()) },

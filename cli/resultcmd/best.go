@@ -45,12 +45,12 @@ func (a *commands) bestCommand() *cobra.Command {
 key parameters of another sweep file. If swath set the parameters in a copy of the script's config file, swath artifacts get
 fetches the complete copy.
 
-A sweep with a separate parameter has a winner for each value, and a multi-objective sweep has a Pareto front. Each
-configuration is then a YAML document, or a line of JSON. Of a compared parameter, only the best value is printed, unless
---for names another.`,
+A sweep with a separate parameter has a winner for each value, and a multi-objective sweep has a Pareto front.
+Each configuration is then a YAML document, or a line of JSON. Of a compared parameter, only the best value is
+printed.`,
 		Example: `  swath best quickstart > best.yaml
   swath best quickstart --format parameters >> final.yaml
-  swath best tuning --for dataset=mnist --format json`,
+  swath best tuning --for dataset=mnist`,
 		Args: app.ExactSweepArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error { return a.printBest(cmd.Context(), args[0], opt) },
 	}

@@ -22,11 +22,9 @@ func (a *commands) checkpointsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "checkpoints SWEEP",
 		Short: "List and download checkpoints, such as the best model",
-		Long: `List the checkpoints that the coordinator keeps for a sweep. It keeps the last checkpoint of each unfinished trial, from
-which the next attempt resumes, the final checkpoints of the winner and up to five contenders, and the winner's best epoch.
-Those of other trials stay while the disk has room. To download a model, use swath checkpoints get.
-
-A checkpoint that could not be uploaded stays on its worker. The list ends with the paths of these.`,
+		Long: `List the checkpoints that the coordinator keeps for a sweep. It keeps the last checkpoint of each unfinished
+trial, from which the next attempt resumes, the final checkpoints of the winner and up to five contenders, and
+the winner's best epoch. Those of other trials stay while the disk has room.`,
 		Example: `  swath checkpoints quickstart
   swath checkpoints get quickstart/best --out model`,
 		Args: app.ExactSweepArgs(1, "one sweep, by name or id"),

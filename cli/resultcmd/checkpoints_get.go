@@ -54,16 +54,15 @@ func (a *commands) checkpointsGetCommand() *cobra.Command {
 		Use:   "get TRIAL --out DIR",
 		Short: "Download a trial's model",
 		Long: `Download a trial's model into a new directory, under the name that the training script gave it. TRIAL is
-SWEEP/INDEX, SWEEP/best, a trial ID or a prefix of one. SWEEP/best is the best trial of the winning configuration, and
-SWEEP/best:dataset=mnist that of one value of a separate parameter. If that trial's model has been deleted, the command
-fetches the best stored seed of the same configuration, fold and length, and prints its trial and score.
+SWEEP/INDEX, SWEEP/best, a trial ID or a prefix of one.
+
+SWEEP/best is the best trial of the winning configuration, and SWEEP/best:dataset=mnist that of one value of a
+separate parameter. If its model has been deleted, the command fetches the best stored seed of the same
+configuration, with a warning.
 
 The model is the checkpoint of the best epoch, if that has exactly the trial's result and the same files as the last
 checkpoint, apart from numbers in their names, and none of them is named like best.pt. Otherwise it is the last
-checkpoint. The command prints its score.
-
-If the last checkpoint could not be uploaded, the command copies it from the worker's home directory if that is on this
-machine, and otherwise says where it is.`,
+checkpoint. The command prints its score.`,
 		Example: `  swath checkpoints get quickstart/best --out model
   swath checkpoints get 4f1c9b --last --out model`,
 		Args: app.ExactArgs(1, "one trial (SWEEP/INDEX, SWEEP/best or a trial ID)"),

@@ -31,21 +31,18 @@ func (a *commands) compareCommand() *cobra.Command {
 		Long: `Show how trials differ in their parameters, metrics, outcome and provenance (code, commit, command and host). TRIAL is
 SWEEP/INDEX, SWEEP/best, a trial ID or a prefix of one.
 
-For sweeps, show the parameter values, the versions of the code and data, and the metrics that have a goal, over the
-trials that keep their own sweep's constraints and have the latest value of an edited constant. For two sweeps, also compare the
-objective between trials with the same parameters, which isolates the effect of a code change. The changes in the code and in
-the sweep file follow as a unified diff.
+For several sweeps, show their parameter values, versions of code and data, and objectives, over the trials that
+satisfy their constraints. For two sweeps, also compare trials with the same parameters, which isolates the
+effect of a code change, and show a diff of the code and the sweep file.
 
-For one sweep, show the best configuration for each value of its parameters with role: compare or separate, and the
-differences between the compared values. With both roles, methods are rows and datasets are columns. With --by, the named
-parameters count as if they had role: separate, and the sweep does not change.
+For one sweep, show the best configuration for each value of its parameters with role: compare or separate, and
+the differences between the compared values. With both roles, methods are rows and datasets are columns.
 
 With --metric, the objective still selects each winner and its step, and the table shows the named metric. Several sweeps
 get a row each, and accept --format and --where.`,
 		Example: `  swath compare quickstart/3 quickstart/7
   swath compare vit-before vit-after
   swath compare vit --by patch_size
-  swath compare optimizers --format latex
   swath compare optimizers --metric test_acc --format latex`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			isSingleTrial := len(args) == 1 && strings.Contains(args[0], "/")

@@ -37,13 +37,11 @@ func (a *commands) importanceCommand() *cobra.Command {
 a 95% interval. If low is 0, the trials do not prove that the hyperparameter matters. What the shares leave of 1 is
 unexplained, and mostly noise.
 
-An interaction counts half for each of its two hyperparameters. With --pairs, it has a row of its own.
+An interaction counts half for each of its two hyperparameters.
 
-With several objectives, the first one is shown. --metric selects another objective, or the last value of any other metric.`,
+--metric selects an objective other than the first, or the last value of any other metric.`,
 		Example: `  swath importance vit-patch-size
-  swath importance vit-patch-size --where 'learning_rate < 0.01'
-  swath importance vit-patch-size --metric train_loss
-  swath importance vit-patch-size --pairs`,
+  swath importance vit-patch-size --where 'learning_rate < 0.01'`,
 		Args: app.ExactSweepArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.attachMessagesToJSONRows(opt.format, func() error { return a.printImportance(cmd.Context(), args[0], opt) })

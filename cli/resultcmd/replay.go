@@ -34,10 +34,9 @@ func (a *commands) replayCommand() *cobra.Command {
 command shows which trials the rule would have stopped, how much time that would have saved, and whether it would have
 stopped the best trial. Nothing runs or changes, and trials that might have started in the saved time are not simulated.
 
-RULE is written like early_terminate in a sweep file, or is the path of a sweep file. The default is the sweep's own rule.`,
-		Example: `  swath replay vit-heads --early-terminate '{type: hyperband, min_iter: 3}'
-  swath replay vit-heads --early-terminate other.yaml --json`,
-		Args: app.ExactSweepArgs(1, "one sweep, by name or id"),
+RULE is written like early_terminate in a sweep file.`,
+		Example: `  swath replay vit-heads --early-terminate '{type: hyperband, min_iter: 3}'`,
+		Args:    app.ExactSweepArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.replayEarlyStopping(cmd.Context(), args[0], opt)
 		},

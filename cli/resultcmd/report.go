@@ -42,15 +42,13 @@ func (a *commands) reportCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "report SWEEP... -o FILE",
 		Short: "Write an HTML or Markdown report",
-		Long: `Write a report on one or more sweeps: the question (the first line of the sweep file's comment), the summary, a table,
-figures, images that trials saved, failures and the method. An .html report is one self-contained file. An .md report has
-its figures in a directory beside it.
+		Long: `Write a report on one or more sweeps: the question (the first line of the sweep file's comment), the summary, a
+table, figures, images that trials saved, failures and the method. An .html report is one self-contained file.
+An .md report has its figures in a directory beside it.
 
 The report also checks each claim in the sweep file against the results: supported, not supported or undecided.`,
 		Example: `  swath report vit-patch-size -o report.html
-  swath report vit-patch-size vit-heads -o report.md
-  swath report mine --claims @vit-patch-size -o report.html
-  swath report dcgan-baseline --images 'samples*' -o report.html`,
+  swath report vit-patch-size vit-heads -o report.md`,
 		Args: app.SweepArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.writeReport(cmd.Context(), args, opt)

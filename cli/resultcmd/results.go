@@ -35,26 +35,22 @@ func (a *commands) resultsCommand() *cobra.Command {
 		Short: "List, filter and group trials",
 		Long: `List the trials of a sweep that have started, with their parameters, state, and last and best metric values.
 
---where takes an expression over parameters, metrics, state, index, attempts, worker, trial_id, duration_s and error. The
-column that tables call trial is index. In expressions, CSV and JSON, trial is the ID. If a name
-is ambiguous, write params.x, metrics.x or best.x. A comparison with a missing value is false. A metric x also has x.min,
-x.max, x.mean and x.at(5), its value at step 5. --columns, --sort and --agg accept the same names. config.KEY is a value of the script's config file.
+--where takes an expression over parameters, metrics and columns such as state, index, worker and duration_s.
+config.KEY is a value of the script's config file. --columns, --sort and --agg accept the same names, which
+swath help filters lists.
 
---group-by prints one row per group of trials, with the mean of the objective, its 95% confidence interval and the number
-of trials. --agg selects other columns: count, sum, mean, sd, ci, min, max or median of a metric's last value, of best.x, or of
-any other number. Unfinished trials count only in count() and sum(). --pivot makes one column per value of a parameter.
+--group-by prints one row per group, with the mean of the objective, its 95% confidence interval and the number
+of trials. --agg accepts count, sum, mean, sd, ci, min, max and median.
 
---pareto lists the Pareto front of the metrics that have a goal, or of the columns that you specify. A metric without a goal
-gets one from its name, so accuracy is maximized. Other columns are minimized. A - in front of a name maximizes it.`,
+--pareto lists the Pareto front of the metrics that have a goal, or of the columns that you specify. These are
+minimized, unless their goal or name, such as accuracy, says otherwise, or you write -NAME.`,
 		Example: `  swath results vit-patch-size --where 'patch_size <= 8' --sort -val_accuracy
-  swath results quickstart --format csv --columns index,embed_dim,val_accuracy
+  swath results quickstart --format csv
   swath results quickstart --where 'state == "failed"' --columns index,error
   swath results quickstart --group-by embed_dim --agg 'mean(val_accuracy), sd(val_accuracy), count()'
-  swath results quickstart --group-by state --agg 'sum(duration_s), count()'
   swath results quickstart --group-by learning_rate --pivot embed_dim
   swath results quickstart --pareto=val_accuracy,duration_s
-  swath results --sweeps 'vit-*' --group-by sweep
-  swath results quickstart --all-metrics --format csv`,
+  swath results --sweeps 'vit-*' --group-by sweep`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case opt.pareto == results.Goals && len(args) == 2:

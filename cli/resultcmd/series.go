@@ -30,10 +30,10 @@ func (a *commands) seriesCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "series SWEEP[/INDEX] --metric NAME",
 		Short: "Print the recorded values of metrics",
-		Long: `Print the recorded values of a metric at each step, for all trials of a sweep or for one trial. Without --metric, print all
-metrics. --metric system prints the trials' resource usage. If a trial had several attempts, the latest is used.
+		Long: `Print the recorded values of a metric at each step, for all trials of a sweep or for one trial. --metric system
+prints the trials' resource usage. If a trial had several attempts, the latest is used.
 
---points downsamples each curve without changing how it looks in a plot. The minimum and maximum are kept.`,
+--points preserves the shape of each curve, including its minimum and maximum.`,
 		Example: `  swath series quickstart --metric test_accuracy --format csv
   swath series quickstart/3 --metric train_loss`,
 		Args: app.ExactSweepArgs(1, "one sweep, by name or id, or one trial"),

@@ -28,15 +28,13 @@ func (a *commands) uiCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ui [SWEEP]",
 		Short: "Open the dashboard",
-		Long: `Open the dashboard in a browser, and print its address. If no coordinator is running, this command serves the dashboard for
-the recorded sweeps until you stop it. You can tag, annotate and remove sweeps there. If you add seeds, or rerun or resume
-trials, it runs that sweep as swath resume does. Other commands can use the home meanwhile, and the page shows their sweeps.
+		Long: `Open the dashboard in a browser, and print its address. If no coordinator is running, this command serves the
+dashboard for the recorded sweeps until you stop it. Trials that you start there run in this process.
 
 After swath up --on or swath login, it serves that server's dashboard on a local port until you stop it. The printed
 address ends in a secret, without which other users of this machine cannot open it.`,
 		Example: `  swath ui
-  swath ui quickstart
-  swath ui --home ~/old-experiments --http 127.0.0.1:8000`,
+  swath ui quickstart`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 {
 				return fmt.Errorf("swath ui takes at most one sweep, but got %d arguments\nhint: see `swath ui --help`", len(args))

@@ -38,11 +38,10 @@ Without HOST, the jobs of --launch are cancelled too.
 The swath home is never deleted. After swath up --on, commands still read the sweeps on that server,
 unless you pass --forget or run swath logout.
 
-The hosts are removed from the list, so name them again to resume the sweeps: swath up HOST. They then
-still have their ssh options, remote home, idle exit and shared checkpoints, unless you pass --forget.`,
+To resume the sweeps, name the hosts again: swath up HOST. They keep their settings, unless you pass --forget.`,
 		Example: `  swath down
   swath down gpu3
-  swath down root@203.0.113.7 -p 22041 --forget`,
+  swath down gpu3 --forget`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error { return a.runDown(cmd.Context(), args, opt) },
 	}

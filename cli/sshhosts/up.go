@@ -47,29 +47,25 @@ func UpCommand(invocation *app.App) *cobra.Command {
 		Short: "Start workers on other machines, over SSH or as Slurm jobs",
 		Long: `Start a worker on each host, using your ssh command and its configuration. swath copies its binary to
 the hosts, and starts a coordinator on this machine if none is running. The workers keep running after
-the command exits. They connect to the coordinator directly if they can, or else through an SSH tunnel
-in the background.
+the command exits. If they cannot reach the coordinator directly, they use an SSH tunnel.
 
-With --on, the coordinator runs on that host instead, and sweeps continue while this machine is off. All
-commands then reach it over SSH, and --home selects this machine. All workers connect to it directly with
-TLS, on port 7420 if that is free. The host needs no worker of its own.
+With --on, all commands reach the coordinator on that host over SSH, and --home selects this machine.
+All workers connect to it directly with TLS, on port 7420 if that is free.
 
 With --launch slurm, the coordinator submits a job for each worker that waiting trials need. Name the
 cluster's login node with --on, or run the command there. Arguments after -- go to sbatch. Without HOST,
 --slots, --idle-exit, --label, --data and --workdir apply to the jobs.
 
-Run the command again to restart or upgrade the coordinator and the workers; trials keep running. A newer
-coordinator is never downgraded. It keeps its flags, such as --listen and --backup-to, until you pass new
-values or ''. Without HOST, it does this for all known hosts. While this machine is up, workers on
-rebooted hosts are restarted automatically.
+Repeat the command to restart or upgrade the coordinator and the workers; trials keep running. Without HOST, it
+applies to all known hosts. While this machine is up, workers on rebooted hosts restart automatically.
 
 HOST may be the ssh command that a GPU provider prints. Its options apply to that host only. On a
 container with a small root disk, put --remote-home on the volume; containers may share it.
 
-A host keeps its ssh options, --remote-home, --idle-exit, --on-idle-exit and --shared-checkpoints until
-you pass new ones, even after swath down. Clear them with --idle-exit 0, --shared-checkpoints '' or
-swath down HOST --forget. With HOST, all other worker flags return to their defaults unless you pass them.`,
-		Example: `  swath up gpu1 gpu2 gpu3 gpu4 --on gpu1
+The coordinator keeps its flags until you pass new values or ''. A host keeps its ssh options, --remote-home,
+--idle-exit, --on-idle-exit and --shared-checkpoints until you pass new ones (0 or '' to clear them) or run
+swath down HOST --forget. With HOST, all other worker flags return to their defaults.`,
+		Example: `  swath up gpu1 gpu2 --on gpu1
   swath up gpu1 gpu2
   swath up --on login.cluster --launch slurm --max 20 -- -p gpu
   swath up anna@gpu5 --gpus device=0,1

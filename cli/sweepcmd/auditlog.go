@@ -25,9 +25,9 @@ func (a *commands) logCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "log [SWEEP]",
 		Short: "Show the audit log (for trial output, use swath logs)",
-		Long: `Show the audit log, newest first. It records who submitted, edited, paused, resumed, cancelled, reran or removed sweeps,
-stopped trials, drained workers, and created or revoked tokens. The coordinator keeps the latest 20,000 entries, including
-those of removed sweeps. For the output of a trial, use swath logs.`,
+		Long: `Show the audit log, newest first. It records who submitted, edited, paused, resumed, cancelled, reran or removed
+sweeps, stopped trials, drained workers, and created or revoked tokens. The coordinator keeps the latest 20,000
+entries, including those of removed sweeps. For a trial's output, use swath logs.`,
 		Example: `  swath log
   swath log quickstart`,
 		Args: app.OptionalArg("at most one sweep"),

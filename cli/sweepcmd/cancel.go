@@ -18,8 +18,8 @@ func (a *commands) cancelCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "cancel SWEEP...",
 		Short: "Cancel sweeps and stop their trials",
-		Long: `Cancel sweeps: stop their running trials, and start no new ones. Recorded results are kept, and swath resume continues
-a cancelled sweep. Cancelling a sweep that has ended has no effect. The command also works when no coordinator is running.`,
+		Long: `Cancel sweeps: stop their running trials, and start no new ones. Recorded results are kept, and swath resume
+continues a cancelled sweep.`,
 		Example: `  swath cancel quickstart
   swath cancel 'vit-*'
   swath cancel --by anna`,

@@ -23,11 +23,11 @@ func (a *commands) cleanCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "clean SWEEP... --checkpoints | --artifacts",
 		Short: "Free disk space: delete checkpoints or artifacts, and keep the results",
-		Long: `Delete the checkpoints or artifacts of sweeps that have ended, including the best model, from the coordinator and the
-workers. Trials, curves and logs stay. The command asks for confirmation unless you pass --yes.
+		Long: `Delete the checkpoints or artifacts of sweeps that have ended, including the best model, from the coordinator
+and the workers. Trials, curves and logs stay. The command asks for confirmation.
 
-A pattern skips the sweeps that have not ended. If you name an interrupted sweep without a pattern, it is cancelled.
-Checkpoints that another sweep needs stay. A worker that is offline deletes its files when it next connects.`,
+A pattern skips the sweeps that have not ended. If you name an interrupted sweep without a pattern, it is
+cancelled. Checkpoints that another sweep needs stay. Offline workers delete their files later.`,
 		Example: `  swath clean quickstart --checkpoints
   swath clean 'vit-*' --checkpoints --artifacts --dry-run`,
 	}

@@ -24,10 +24,9 @@ func (a *commands) explainCommand() *cobra.Command {
 
 TRIAL is SWEEP/INDEX, SWEEP/best, a trial ID or a prefix of one. SWEEP/next is the trial that starts next.
 
-With --code, write the scripts and configs that the trial ran into a new directory, and print the command that repeats it there.`,
+--code writes the scripts and configs that the trial ran, and prints the command that repeats it.`,
 		Example: `  swath explain vit-heads/3
   swath explain vit-heads/next
-  swath explain 4f1c9b
   swath explain lr-search/best --code winner`,
 		Args: app.ExactArgs(1, "one trial (SWEEP/INDEX, SWEEP/best or a trial ID)"),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -29,8 +29,8 @@ func (a *commands) logsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "logs TRIAL",
 		Short: "Print a trial's output",
-		Long: `Print a trial's output: its standard output on standard output, and its standard error on standard error. On a terminal,
-escape sequences such as colors are removed unless you pass --raw. Files and pipes get every byte.
+		Long: `Print a trial's output: its standard output on standard output, and its standard error on standard error. Escape
+sequences are removed only on a terminal.
 
 TRIAL is SWEEP/INDEX, SWEEP/best, a trial ID or a prefix of one.`,
 		Example: `  swath logs quickstart/3

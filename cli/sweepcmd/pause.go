@@ -23,8 +23,8 @@ func (a *commands) pauseCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "pause SWEEP...",
 		Short: "Pause sweeps, so that no new trials start",
-		Long: `Pause sweeps, so that no new trials start until you run swath resume. Running trials keep running, unless you pass --now,
-which frees their slots immediately. They later resume from their last checkpoint, or start over if they have none.`,
+		Long: `Pause sweeps, so that no new trials start until you run swath resume. Running trials keep running. With --now,
+they stop, and later resume from their last checkpoint, or start over if they have none.`,
 		Example: `  swath pause vit-heads
   swath pause 'vit-*' --now`,
 	}
@@ -52,13 +52,12 @@ func (a *commands) resumeCommand() *cobra.Command {
 		Use:         "resume SWEEP...",
 		Short:       "Resume a paused, interrupted or cancelled sweep",
 		Annotations: app.LongLivedAnnotation,
-		Long: `Resume a sweep that was interrupted, cancelled or paused, including one that was paused automatically after repeated
-failures. Stopped trials run again, and the remaining trials start. A sweep that was cancelled, or that reached its
-time limit, gets the whole limit again. A pattern resumes only paused sweeps, and names the cancelled and interrupted
-ones that it skips.
+		Long: `Resume a sweep that was interrupted, cancelled or paused. Stopped trials run again, and the remaining trials
+start. A sweep that was cancelled, or that reached its time limit, gets the whole limit again. A pattern resumes
+only paused sweeps.
 
-If a sweep has ended without a winner because its code, data or packages changed while it ran, resume only accepts the
-mixed results, and runs nothing. To continue such a sweep after it was cancelled, resume it a second time.
+If a sweep has ended without a winner because its code, data or packages changed while it ran, the first resume
+only accepts the mixed results, and runs nothing.
 
 If no coordinator is running, this process runs the sweep to its end, like swath run. The flags for slots, resources, disk
 and the dashboard apply only in that case.`,

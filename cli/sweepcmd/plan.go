@@ -40,16 +40,12 @@ func (a *commands) planCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "plan FILE",
 		Short: "Check a sweep file and preview its trials",
-		Long: `Check a sweep file and list its trials, without running anything. For an adaptive search, only the first trials are known.
-A summary, with the number of configurations that constraints exclude, goes to standard error. If resources depend on
-the parameters, each trial's request is listed. What swath run would reject, such as a missing script, gets a warning.
-With --vary and a command, it previews the sweep that swath run would save, and saves nothing.
+		Long: `Check a sweep file and list its trials, without running anything. For an adaptive search, only the first trials
+are known. What swath run would reject, such as a missing script, gets a warning.
 
-With --trial-time, or if an earlier sweep has the same name, the command estimates the sweep's duration. For a sweep that
-reuses results, it counts the results that already exist.`,
+It also estimates the sweep's duration, if it knows that of a trial.`,
 		Example: `  swath plan @vit-heads
   swath plan --vary lr=1e-5..1e-2 -- python train.py
-  swath plan sweep.yaml --json --limit 5
   swath plan sweep.yaml --trial-time 12m --slots 8`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			opt.hasLimit = cmd.Flags().Changed("limit")

@@ -37,12 +37,11 @@ Trials that end later are parsed in the same way. --metrics specifies what to lo
   FILE            the metrics of this sweep file
   all             every metric that the script prints with a name
 
-The default is the metrics of the sweep's own file. Values found by a pattern or a name replace the recorded values.
-"all", and a file's metrics without pattern, last or mean, only fill in missing values, unless the script printed the
-objective. Repeating the command has no further effect.`,
-		Example: `  swath reread my-sweep --metrics fid='FID is ([0-9.]+)'
-  swath reread my-sweep --metrics sweep.yaml`,
-		Args: app.ExactSweepArgs(1, "one sweep, by name or id"),
+The default is the metrics of the sweep's own file. Values found by a pattern or a name replace the recorded
+values. "all", and a file's metrics without pattern, last or mean, only fill in missing values, unless the
+script printed the objective.`,
+		Example: `  swath reread my-sweep --metrics fid='FID is ([0-9.]+)'`,
+		Args:    app.ExactSweepArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.reread(cmd.Context(), args[0], opt)
 		},

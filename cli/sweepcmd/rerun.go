@@ -32,11 +32,10 @@ func (a *commands) rerunCommand() *cobra.Command {
 		Use:         "rerun SWEEP (--failed | --where EXPR) | rerun SWEEP/INDEX...",
 		Short:       "Run failed or selected trials again",
 		Annotations: app.LongLivedAnnotation,
-		Long: `Run trials again, with their full number of retries. --failed selects the failed trials, and --where selects the matching
-trials that failed or were cancelled. In a cancelled sweep, trials that never started count as cancelled. A trial given as
-SWEEP/INDEX or SWEEP/FIRST-LAST runs again even if it finished, and its old model and artifacts are kept under replaced/
-among its artifacts. An unfinished trial resumes from its latest checkpoint, unless you pass --fresh.
-A cancelled sweep that still lacks trials stays cancelled, and swath resume runs the rest.
+		Long: `Run trials again, with their full number of retries. In a cancelled sweep, trials that never started count as
+cancelled. A trial given as SWEEP/INDEX or SWEEP/FIRST-LAST runs again even if it finished, and its old model
+and artifacts are kept under replaced/ among its artifacts. An unfinished trial resumes from its latest
+checkpoint. To run all remaining trials of a cancelled sweep, use swath resume.
 
 The trials run your current code. To reproduce a result with its own code, use swath explain --code.
 

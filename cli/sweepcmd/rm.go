@@ -28,16 +28,14 @@ func (a *commands) rmCommand() *cobra.Command {
 		Use:     "rm SWEEP...",
 		Aliases: []string{"remove"},
 		Short:   "Delete sweeps and all their data",
-		Long: `Delete sweeps permanently, with their trials, curves, logs, checkpoints and artifacts. The earlier versions of files
-that they replaced stay, and a note says where. The command asks for confirmation unless you pass --yes. Only a backup can bring a sweep back (swath restore --sweep).
+		Long: `Delete sweeps permanently, with their trials, curves, logs, checkpoints and artifacts. The command asks for
+confirmation. Only a backup can bring a sweep back (swath restore --sweep).
 
-Cancel a running sweep first. If a sweep was interrupted and no coordinator is running, rm cancels it for you, but only if
-you give its exact name or ID instead of a pattern. If other sweeps have reused a sweep's results, delete those first.
+Cancel a running sweep first. If other sweeps have reused a sweep's results, delete those first.
 
-Workers also delete their copies of the files, if necessary when they next connect. swath reuses the freed space; to shrink
-its files, run swath compact. To keep the results, use swath clean.`,
+Workers also delete their copies of the files. To keep the results, use swath clean. To shrink the database
+files, run swath compact.`,
 		Example: `  swath rm quickstart
-  swath rm first-try --yes
   swath rm 'vit-*' --by anna`,
 	}
 	runOnSelection(cmd, a.remove)

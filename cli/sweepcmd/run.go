@@ -36,22 +36,20 @@ func (a *commands) runCommand() *cobra.Command {
 		Long: `Run a sweep, show its progress, and print the results. Given a training script
 instead of a sweep file, propose a sweep file for its options, and run it if you agree.
 
-After --, write the command that already trains, and say with --vary what to try. Lists such as
-width=64,128 make a grid, and a range such as lr=1e-5..1e-2 makes a Bayesian search. swath saves the
-sweep file, and runs it. The same line runs that file again, with your edits. --maximize or --minimize
-names the objective; without one, swath chooses it from what the script prints.
+To sweep a command that already trains, write it after --, and say with --vary what to try. Lists such as
+width=64,128 make a grid, and a range such as lr=1e-5..1e-2 makes a Bayesian search. swath saves the sweep file,
+and the same line later runs that file again, with your edits. Without --maximize or --minimize, swath chooses
+the objective from what the script prints.
 
-Repeat the command to resume an interrupted sweep, to retry failed trials, or to continue with a
-higher --run-cap or --time-limit. With other ranges, values or objectives, a sweep that has ended
-continues, and repeats no trial. If nothing has changed, or if the script or a constant has, this starts
-a new sweep under the next free name. While a sweep runs, swath status, results and logs work in other
-terminals.
+Repeat the command to resume an interrupted sweep, to retry failed trials, or to continue with a higher
+--run-cap or --time-limit. With other ranges, values or objectives, a sweep that has ended continues, and
+repeats no trial. If nothing has changed, or if the script or a constant has, this starts a new sweep under the
+next free name.
 
-With --from, train the configuration of one trial again, from the beginning, as for a final model on
-all data. The run is a sweep of its own, named NAME-final, which has no objective and keeps its model.
+--from trains the configuration of one trial again, as for a final model on all data. That run is a sweep named
+NAME-final, which has no objective and keeps its model.
 
-Runs that use the same swath home directory share their slots. If the first run ends, another one
-takes over.
+Runs that use the same swath home directory share their slots.
 
 Trials run on this machine, unless swath up or swath coordinator has started a coordinator. Its
 workers then get your code and data, and Ctrl-C leaves the sweep running. The same holds after a
@@ -61,8 +59,7 @@ login over SSH, where --home selects this machine.`,
   swath run train.py                                     propose a sweep for a script
   swath run sweep.yaml --set epochs=5
   swath run sweep.yaml --from sweep.yaml/best --set full=true
-  swath run @quickstart                                  run a built-in sweep
-  swath run @vit-patch-size --data ~/datasets --slots 1`,
+  swath run @quickstart                                  run a built-in sweep`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("coordinator") {
 				return errors.New("run starts its own coordinator, so it does not take --coordinator\nhint: omit the flag, or use `swath submit FILE`")

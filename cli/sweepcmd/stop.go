@@ -14,9 +14,9 @@ func (a *commands) stopCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "stop TRIAL...",
 		Short: "Stop individual trials, and keep the sweep running",
-		Long: `Stop individual trials, and keep the rest of the sweep running. A running trial finishes with the metrics that it has
-reported: its class is "stopped", and adaptive searches learn from it. A trial that is waiting for a slot or a retry is
-cancelled. Trials that have ended are unaffected.
+		Long: `Stop individual trials, and keep the rest of the sweep running. A running trial finishes with the metrics that
+it has reported: its class is "stopped", and adaptive searches learn from it. A trial that is waiting for a slot
+or a retry is cancelled.
 
 TRIAL is SWEEP/INDEX or a trial ID. All trials must belong to the same sweep.`,
 		Example: `  swath stop vit-heads/3

@@ -28,13 +28,11 @@ func (a *commands) tagCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "tag TRIAL... [TAG...]",
 		Short: "Add tags or a note to trials",
-		Long: `Add tags or a note to trials. Their results are unaffected. TRIAL is SWEEP/INDEX or SWEEP/best, and all trials must belong
-to the same sweep. With --where, specify the sweep instead, and all its matching trials are tagged.
+		Long: `Add tags or a note to trials. Their results are unaffected. TRIAL is SWEEP/INDEX or SWEEP/best, and all trials
+must belong to the same sweep. With --where, specify the sweep instead.
 
-A tag is one word. The tag "star" is the dashboard's star. To find trials later, filter with --where '"paper" in tags' or
---where 'note contains "x"'.`,
+A tag is one word. The tag "star" is the dashboard's star. To find trials later, filter with --where '"paper" in tags'.`,
 		Example: `  swath tag vit-heads/3 vit-heads/7 keep paper
-  swath tag vit-heads/3 paper --remove
   swath tag vit-heads --where 'test_accuracy > 0.9' good
   swath tag vit-heads/3 --note "the loss jumps at step 400"`,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -30,14 +30,13 @@ func (a *commands) watchCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "watch SWEEP",
 		Short: "Wait for a sweep to end, and show its progress and results",
-		Long: `Show a sweep's progress, and its results when it has ended. Neither Ctrl-C nor --timeout affects
-the sweep. If the coordinator stops, watch waits up to ten minutes for it to come back. After a login
-over SSH, it waits for as long as the server is unreachable.
+		Long: `Wait for a sweep to end, and show its progress and results. Neither Ctrl-C nor --timeout affects the sweep. If
+the coordinator stops, watch waits up to ten minutes for it to come back. After a login over SSH, it waits for
+as long as the server is unreachable.
 
-The exit code is 1 if trials failed or no finished trial has a value of the objective, and 4 if --timeout
-expired. A paused sweep may be resumed, so watch keeps waiting unless you pass --exit-on-pause.`,
+The exit code is 1 if trials failed or no finished trial has a value of the objective.`,
 		Example: `  swath watch quickstart
-  swath watch quickstart --timeout 2h --exit-on-pause
+  swath watch quickstart --timeout 2h
   swath watch quickstart --json | jq 'select(.event=="trial")'`,
 		Args: app.ExactSweepArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error { return a.watch(cmd.Context(), args[0], opt) },

@@ -1,5 +1,5 @@
-// Package protocol implements both sides of the trainer protocol. This comment is the specification. From its first heading on,
-// it is also docs/reference/trainer-protocol.md (make docs).
+// Package protocol implements both sides of the trainer protocol. This comment is the specification. Except for the
+// implementation notes, it is also docs/reference/trainer-protocol.md (make docs).
 //
 // The package imports only the standard library, so a trainer written in Go can use it without the rest of swath.
 //
@@ -8,9 +8,8 @@
 // A trainer is any program that trains one trial and exits, usually your training script. An attempt is one execution of the
 // trainer. The protocol consists of environment variables and one file, so it works in any language, without a library.
 //
-// The trainer appends its metrics to the report file. The worker follows this file, and remembers the offset that the
-// coordinator has acknowledged. No data point (a metric, step, value and time) is lost if the worker, the coordinator or the
-// network fails while the trainer keeps running.
+// The trainer appends its metrics to the report file, which the worker follows. No data point is lost if the worker, the
+// coordinator or the network fails while the trainer keeps running.
 //
 // # Trial environment
 //
@@ -79,11 +78,6 @@
 //	            trial uses, and either `choices`, or `min` and `max` with the optional `step`, `log` and `integer`.
 //	            Use the value in `SWATH_PARAMS` if there is one, and otherwise draw one. If you must change that
 //	            value to fit the range, report the original as `proposed`.
-//	printed     Like `metrics`, but written only by the worker: values that were printed before a checkpoint.
-//	logged      Like `metrics`, but written only by the worker: values from a logger such as TensorBoard. They are
-//	            used for metrics that the script does not report, unless it prints better values.
-//	_device     Only for the built-in trainers: why the trial fell back to the CPU, or that it changed devices.
-//	_unscored   Only for the built-in trainers: the line's checkpoint was saved within an epoch, so it has no score.
 //
 // A line without `metrics`, `suggest`, `end` and `error` is flat: every top-level number is a metric, except for `step`, `epoch`, `time`,
 // `timestamp`, `progress` and keys that begin with an underscore. Nested objects are read as in `metrics`. Other values are ignored.
@@ -114,11 +108,8 @@
 //   - The checkpoint directory contains only that entry. If it is empty, the trainer starts from the beginning.
 //   - The report file contains the earlier lines, up to the one that names the checkpoint. The curves are therefore complete,
 //     and the trainer should report only later steps.
-//   - Before that last line, the report file has the metrics printed until then, one per line:
-//     `{"printed": {"loss": 0.31}, "step": 3}`.
 //
-// The worker uses timestamps to decide which metrics were printed before the checkpoint, and compares steps for output close to
-// that moment. Use the same unit for printed steps and for the checkpoint's step.
+// Printed metrics up to the checkpoint are restored too. Use the same unit for their steps and for the checkpoint's step.
 //
 // If a script writes to the directory without naming a checkpoint, the worker names the whole directory, as `"."`. The next
 // attempt then finds all of its entries. The final checkpoint of a finished trial is the whole directory too, if the script has
@@ -127,20 +118,12 @@
 // A checkpoint's score is the objective's value with the same `step`. Without one, it is the value that the script produced right before or
 // after the save. If that is unclear, the checkpoint has no score.
 //
-// Within a checkpoint, a symbolic link to a file in the checkpoint directory is stored as that file. Other links are stored as links.
-//
-// The checkpoint directory has the same path in all attempts of a trial on a machine, and in a trial that continues it if that
-// path is free. If the steps or epochs of a resumed attempt go
-// back, its values replace the earlier ones from that point on. If it fails before it reports a value, the next attempt gets the
-// previous checkpoint.
-//
-// A metric that the script reports only once, when it starts or after its training, stays one value although each attempt reports it.
+// If the steps or epochs of a resumed attempt go back, its values replace the earlier ones from that point on.
 //
 // # Printed metrics
 //
-// A script does not have to use the report file. The worker scans its standard output and standard error for the metrics that the
-// sweep file names. It recognizes common formats, such as `name=value`, and the patterns in the sweep file's `metrics`. A metric
-// that occurs in the report file is not read from the output.
+// A script may print its metrics instead, in a common format such as `name=value`, or to match a pattern in the sweep file's
+// `metrics`. A metric that occurs in the report file is not read from the output.
 //
 // # Trainer exit codes
 //
@@ -169,7 +152,27 @@
 // When a worker stops a trainer in order to move its trial, the trial resumes elsewhere whatever the exit code, unless the trainer
 // exits with code 0 and has written an `end` of class `ok`.
 //
-// # Reading a report file
+// # Implementation notes
+//
+// Only the worker and the built-in trainers write these keys of the report file:
+//
+//	printed     Like `metrics`, but written only by the worker: values that were printed before a checkpoint.
+//	logged      Like `metrics`, but written only by the worker: values from a logger such as TensorBoard. They are
+//	            used for metrics that the script does not report, unless it prints better values.
+//	_device     Only for the built-in trainers: why the trial fell back to the CPU, or that it changed devices.
+//	_unscored   Only for the built-in trainers: the line's checkpoint was saved within an epoch, so it has no score.
+//
+// In the report file of a resumed attempt, the metrics that were printed before the checkpoint precede the line that names it, one per
+// line: `{"printed": {"loss": 0.31}, "step": 3}`. The worker selects them by timestamps, and by steps for output close to the save.
+//
+// Within a checkpoint, a symbolic link to a file in the checkpoint directory is stored as that file. Other links are stored as links.
+//
+// The checkpoint directory has the same path in all attempts of a trial on a machine, and in a trial that continues it if that
+// path is free. If a resumed attempt fails before it reports a value, the next attempt gets the previous checkpoint.
+//
+// A metric that the script reports only once, when it starts or after its training, stays one value although each attempt reports it.
+//
+// A reader of the report file guarantees the following:
 //
 //   - A reader's position is the offset after the last line that it returned, together with the counters that later lines depend
 //     on. A reader that resumes from a saved position neither loses nor repeats a data point.
