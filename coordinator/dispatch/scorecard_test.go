@@ -231,25 +231,13 @@ func formatScoreValues(cells []scoreCell) string {
 
 // publishedRows are the rows of the manual's short table: a description, and the name of the misfortune.
 var publishedRows = [][2]string{
-	{"None", "none"},
-	{"One value of a grid is invalid", "invalid block"},
 	{"75% of a random search is invalid", "invalid 75% of random"},
-	{"The same, with an error that looks transient", "looks transient, 75% of random"},
-	{"One worker is broken", "broken worker"},
-	{"2% of attempts crash by chance", "chance crash 2%"},
 	{"20% of attempts crash by chance", "chance crash 20%"},
-	{"An outage of 30 seconds", "outage 30s system"},
 	{"An outage of 20 minutes", "outage 20m system"},
-	{"The same, and the coordinator restarts", "outage 20m system, restart"},
 	{"An outage of 3 hours", "outage 3h system"},
-	{"The same, with an unknown error", "outage 3h unknown"},
 	{"An outage of 20 minutes at the start", "outage 20m at start system"},
-	{"An outage of 20 minutes in `setup`", "outage 20m in setup"},
 	{"4% of attempts hang", "chance hang"},
 	{"The same, among trials of several lengths", "hang + several lengths"},
-	{"One configuration always hangs", "one always hangs"},
-	{"One trial is 50 times slower", "50x slower printing"},
-	{"The same, and trials print only at their end", "50x slower silent"},
 }
 
 // The manual's table and summary are generated from the golden file. With -update, this test rewrites them.
