@@ -35,7 +35,7 @@ func TestOnlyMeasurementsAreRecorded(t *testing.T) {
 		{"an announcement without the percent sign", "val_acc", "Epoch 1 ValAcc=60.94%\nSaved (epoch=1, val_acc=60.9415)\n" +
 			"Epoch 2 ValAcc=65.50%\nSaved (epoch=2, val_acc=65.5)\nEpoch 3 ValAcc=70.10%\n", []float64{60.94, 65.5, 70.1}},
 		{"epoch 0 after an initial value", "rmse", "Initial: head: Default, loss=5.5, rmse=  9.5\n" +
-			"Epoch 0: head: Default, loss=1.5, rmse=  2.5\nEpoch 1: head: Default, loss=2.5, rmse=  5.5\n", []float64{2.5, 5.5}},
+			"Epoch 0: head: Default, loss=1.5, rmse=  2.5\nEpoch 1: head: Default, loss=2.5, rmse=  5.5\n", []float64{9.5, 2.5, 5.5}},
 		{"epochs below their values", "acc", "acc: 0.5\nEpoch 1 done\nacc: 0.7\nEpoch 2 done\n", []float64{0.5, 0.7}},
 		{"epoch 0 after an initial record", "acc", "model=base acc=0.1\nEpoch 0\nmodel=tuned acc=0.9\nEpoch 1\nmodel=tuned acc=0.5\n", []float64{0.1, 0.9, 0.5}},
 		{"a remark about a test", "val_loss", "epoch 1 val_loss 0.6\nepoch 2 val_loss 0.7\nepoch 3 val_loss 0.3 | writing test predictions\n", []float64{0.6, 0.7, 0.3}},
