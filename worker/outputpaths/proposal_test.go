@@ -78,6 +78,7 @@ func TestPropose(t *testing.T) {
 		"a positional input":             {files: "bert/model.bin", source: "torch.load(path + '/model.bin')", arguments: "bert"},
 		"a default":                      {files: "ckpt/m.pt b/m.pt", source: "p.add_argument('--save_dir', default='ckpt')", want: "ckpt", guess: "ckpt/m.pt"},
 		"a path that it also loads":      {files: "ckpt/m.pth b/m.pt", source: "torch.load('ckpt/m.pth')\ntorch.save(net, './ckpt/m.pth')", want: "ckpt", guess: "ckpt/m.pth"},
+		"the first run of a Trainer":     {source: "p.add_argument('--output_dir', default='out')\nTrainer(m, TrainingArguments(a.output_dir))", want: "out"},
 		"two paths of the source":        {files: "ckpt/m.pt final.pt", source: "torch.save(a, 'ckpt/m.pt')\ntorch.save(a, 'final.pt')", want: "ckpt final.pt", guess: "final.pt"},
 		"the newest model":               {files: "bert/model.bin storage/door/status.pt data/new.pt", want: "storage storage/door", guess: "storage/door/status.pt"},
 		"a pickle of PyTorch":            {files: "emb.pkl! 2.pkl! labels.pkl", source: "torch.load('emb.pkl')\ntorch.save(net, '{}.pkl'.format(epoch))", want: "[0-9]*.pkl", guess: "2.pkl"},
