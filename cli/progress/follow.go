@@ -112,7 +112,7 @@ func (a *Follower) printOutcome(ctx context.Context, cl *home.Client, last *swee
 	end := &sweepOutcome{
 		Progress: last, data: results.NewDataset(results.Source{Name: last.Name, File: f.Spec, Batches: batches}, console.Now()),
 		summary: a.query.Summarize(ctx, cl, &last.SweepStatus, ""), missingMetrics: missingMetrics(ctx, cl, &last.SweepStatus, f.Spec),
-		commandStart: a.StartTime, cannotVarySeed: func() bool { return f.FindSeed().CannotVary },
+		commandStart: a.StartTime,
 	}
 	end.rows, err = end.data.Rows()
 	if err != nil {

@@ -153,14 +153,10 @@ func (e *sweepOutcome) ranking(file *spec.Spec) analysis.Ranking {
 
 // suggestedRankingCheck returns the check that the ranking needs, or nil.
 func (e *sweepOutcome) suggestedRankingCheck(file *spec.Spec) *analysis.SeedCheck {
-	if !e.canExtend(file) {
+	if !e.canExtend(file) || e.Code.SeedCannotVary {
 		return nil
 	}
-	check := e.ranking(file).SuggestSeedCheck()
-	if check != nil && e.cannotVarySeed != nil && e.cannotVarySeed() {
-		return nil
-	}
-	return check
+	return e.ranking(file).SuggestSeedCheck()
 }
 
 // canExtend reports whether swath extend would accept the best trials. It refuses if a part of the grid has not run.

@@ -43,7 +43,6 @@ type sweepOutcome struct {
 	summary        *analysis.Conclusion // nil if there are too many trials
 	commandStart   time.Time            // when the command started
 	missingMetrics []string             // the objectives and constrained metrics without any value
-	cannotVarySeed func() bool          // it reads the script, so it is called only if a check is due; nil if the script is unknown
 }
 
 func (a *Follower) newView(f *sweepfile.File, opt Options, times TrialTimes) view {
