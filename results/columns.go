@@ -119,7 +119,9 @@ func DefaultColumns(fields Fields, objective sweeps.Objective) []Column {
 		case slices.ContainsFunc(fields.constraints, func(l sweeps.MetricConstraint) bool { return l.Metric == name }):
 			add(rankObjective, fields.metricColumn(name))
 		case !slices.Contains(constant, name):
-			add(rankMetric, fields.metricColumn(name))
+			column := fields.metricColumn(name)
+			column.isLastValue = fields.bestDiffersFromLast[objective.Name] && sweeps.IsTestTwin(name, objective.Name) // not that of the best step
+			add(rankMetric, column)
 		}
 	}
 	if f, is := fields.visibleBuiltinField(breaksColumn); is {
@@ -143,15 +145,16 @@ func DefaultColumns(fields Fields, objective sweeps.Objective) []Column {
 }
 
 // WithMainMetrics returns default columns without the metrics that only `metrics: all` asks for, and the names of those. The losses and
-// the objective's test score stay.
-func WithMainMetrics(columns []Column, files ...*spec.Spec) (main []Column, omitted []string) {
+// the objective's test score stay, and so do the metrics in question, the text of a filter and a sort order.
+func WithMainMetrics(columns []Column, question string, files ...*spec.Spec) (main []Column, omitted []string) {
 	main = slices.DeleteFunc(columns, func(c Column) bool {
 		name := c.field.metricName()
 		isWanted := func(file *spec.Spec) bool {
 			keepsAll := file.Objective.Name == "" || !file.NamesMetric(sweeps.EveryMetric)
 			return keepsAll || file.NamesMetric(name) || file.IsDerived(name) || sweeps.IsTestTwin(name, file.Objective.Name)
 		}
-		if c.rank != rankMetric || name == "" || sweeps.IsLoss(name) || slices.ContainsFunc(files, isWanted) {
+		isOtherMetric := c.rank == rankMetric && name != "" && !sweeps.IsLoss(name)
+		if !isOtherMetric || strings.Contains(question, name) || slices.ContainsFunc(files, isWanted) {
 			return false
 		}
 		omitted = append(omitted, name)

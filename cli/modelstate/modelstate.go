@@ -9,6 +9,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 )
 
 // Score is the value of a metric for one saved model.
@@ -47,6 +48,7 @@ func trainerScores(file, model, objective string) []Score {
 	if json.Unmarshal(text, &state) != nil || path.Base(model) != fmt.Sprintf("checkpoint-%.0f", state.Step) {
 		return nil
 	}
+	objective = strings.ReplaceAll(objective, "/", "_") // loggers get eval/f1
 	for _, metric := range []string{"eval_" + objective, objective, "eval_loss"} {
 		for _, entry := range slices.Backward(state.History) {
 			if value, has := entry[metric].(float64); has && entry["step"] == state.Step {

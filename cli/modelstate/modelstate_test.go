@@ -45,7 +45,7 @@ func TestATrainerCheckpointHasTheScoreOfItsStep(t *testing.T) {
 		t.Fatal(err)
 	}
 	for objective, want := range map[string]modelstate.Score{
-		"eval_f1": {Model: "out/checkpoint-10", Metric: "eval_f1", Value: 0.7},
+		"eval/f1": {Model: "out/checkpoint-10", Metric: "eval_f1", Value: 0.7},
 		"loss":    {Model: "out/checkpoint-10", Metric: "eval_loss", Value: 0.5},
 		"bleu":    {Model: "out/checkpoint-10", Metric: "eval_loss", Value: 0.5},
 	} {

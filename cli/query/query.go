@@ -129,6 +129,7 @@ func (s *SweepSet) ReturnsAtMost(limit, maxTrials int) bool {
 // PrintRows prints the trials that match a query.
 func (a *Runner) PrintRows(ctx context.Context, cl *home.Client, q results.Question, w *RowWriter) error {
 	question := w.sweeps.Question(q, w.requestedColumns())
+	w.question = q.Where + " " + q.Sort
 	question.AllMetrics, question.DifferentConfig = w.AllMetrics, w.DifferentConfig
 	names, hints, err := cl.QueryColumns(ctx, question, func(n sweeps.TrialNames, b *columns.Batch) error {
 		if err := w.initColumns(results.FieldsFromNames(n, results.ObjectivesOf(w.sweeps.Files...))); err != nil {

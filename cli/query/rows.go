@@ -29,9 +29,10 @@ type RowWriter struct {
 	// AllMetrics and DifferentConfig are as in [wire.Question].
 	AllMetrics, DifferentConfig bool
 
-	sweeps *SweepSet
-	layout results.Layout
-	hints  []string
+	sweeps   *SweepSet
+	question string // the filter and the sort order
+	layout   results.Layout
+	hints    []string
 }
 
 // NewRowWriter returns a writer of the trials of a set of sweeps. columns is the value of --columns.
@@ -52,7 +53,7 @@ func (w *RowWriter) initColumns(fields results.Fields) (err error) {
 		w.layout.Columns = results.WithAllMetrics(w.layout.Columns, fields)
 	case hasDefaultColumns:
 		var omitted []string
-		w.layout.Columns, omitted = results.WithMainMetrics(w.layout.Columns, w.sweeps.Files...)
+		w.layout.Columns, omitted = results.WithMainMetrics(w.layout.Columns, w.question, w.sweeps.Files...)
 		w.hints = append(w.hints, OmittedMetricsNote(omitted))
 	}
 	if w.Summary != nil {

@@ -1,6 +1,7 @@
 package resultcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -162,6 +163,10 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 		step = ""
 	}
 	a.Note("checkpoint%s of trial %s/%d%s is in %s", step, st.Name, t.Index, score, opt.out)
+	recorded := describeRecordedScore(file, opt.out)
+	if recorded != "" {
+		a.Note("%s", recorded)
+	}
 	switch {
 	case opt.best:
 		if warning := missedBestStepWarning(file, t, found.Checkpoint); warning != "" {
@@ -178,8 +183,9 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 		a.Warn("this is not a final model, because trial %d is %s", t.Index, t.State)
 	case !found.Last && slices.ContainsFunc(uploaded, func(k wire.ListedCheckpoint) bool { return k.Last }):
 		a.Note("it has the trial's best value; --last fetches the last checkpoint, to which a final test score may refer")
+	case recorded != "": // it is surer than a pairing by time
 	case found.ValueAmbiguous:
-		a.printRecordedScores(file, opt.out)
+		a.Note("its score is unknown, because %s\nhint: %s", unclearScoreReason(file), unclearScoreHint)
 	default:
 		if note := progress.BestStepNote(file, t, *found, uploaded, shell.Quote(trial)); note != "" {
 			a.Note("%s", note)
@@ -188,15 +194,23 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	return a.printIfJSON(fetchedCheckpoint{checkpointJSON(*found), opt.out})
 }
 
-// printRecordedScores prints what the files in a directory say about their scores, for a checkpoint that has none.
-func (a *commands) printRecordedScores(file *spec.Spec, dir string) {
+// describeRecordedScore names the best model in a directory by the scores that frameworks record with them; empty if none has one.
+func describeRecordedScore(file *spec.Spec, dir string) string {
 	scores := modelstate.Scores(dir, file.Objective.Name)
-	for _, s := range scores {
-		a.Note("%s has %s %s, according to its own state", s.Model, s.Metric, results.FormatNumber(s.Value))
-	}
 	if len(scores) == 0 {
-		a.Note("its score is unknown, because %s\nhint: %s", unclearScoreReason(file), unclearScoreHint)
+		return ""
 	}
+	metric, goal := scores[0].Metric, file.Objective.Goal
+	if metric != file.Objective.Name {
+		goal = cmp.Or(sweeps.InferGoal(metric), goal)
+	}
+	scores = slices.DeleteFunc(scores, func(s modelstate.Score) bool { return s.Metric != metric })
+	best := slices.MinFunc(scores, func(a, b modelstate.Score) int { return cmp.Compare(goal.Cost(a.Value), goal.Cost(b.Value)) })
+	text := fmt.Sprintf("%s has %s %s, according to its own state", best.Model, metric, results.FormatNumber(best.Value))
+	if len(scores) > 1 {
+		text += fmt.Sprintf(", and is the best of %d saved models", len(scores))
+	}
+	return text
 }
 
 // printModelWarnings prints the warnings that may affect a trial's model. If the ranking has selected the trial, the warnings about other

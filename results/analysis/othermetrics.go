@@ -34,6 +34,7 @@ type OtherMetric struct {
 // winnerMetrics has the metrics of a winner's trials.
 type winnerMetrics struct {
 	trials          []map[string]float64
+	isEarlier       map[string]bool // some trial has no value of the metric at its selected step, so an earlier one stands in
 	hasSurvivorBias bool
 }
 
@@ -45,13 +46,13 @@ func (c *Conclusion) AddOtherMetrics(read func(trials []int64, visit func(trial 
 	if !c.hasSingleObjective() {
 		return nil
 	}
-	values := map[int64]map[string]float64{}
+	values, steps := map[int64]map[string]float64{}, map[int64]map[string]int64{}
 	for _, part := range c.PartsOrSelf() {
 		var trials []int64
 		trials, part.winnerMetrics.hasSurvivorBias = part.winnerTrials()
 		part.winnerMetrics.trials, part.Catalog = nil, c.Catalog
 		for _, index := range trials {
-			values[index] = map[string]float64{}
+			values[index], steps[index] = map[string]float64{}, map[string]int64{}
 			part.winnerMetrics.trials = append(part.winnerMetrics.trials, values[index])
 		}
 	}
@@ -60,19 +61,33 @@ func (c *Conclusion) AddOtherMetrics(read func(trials []int64, visit func(trial 
 	}
 	err := read(slices.Sorted(maps.Keys(values)), func(trial int64, p sweeps.Point) {
 		if own := values[trial]; own != nil && p.Metric != "" && isFinite(p.Value) {
-			own[p.Metric] = p.Value
+			own[p.Metric], steps[trial][p.Metric] = p.Value, p.Step
 		}
 	})
 	if err != nil {
 		return err
 	}
 	for i, part := range c.PartsOrSelf() {
+		part.findEarlierValues(steps)
 		part.setOtherMetrics()
 		if c.Table != nil {
 			c.Table.Rows[i].OtherMetrics = part.OtherMetrics
 		}
 	}
 	return nil
+}
+
+// findEarlierValues sets isEarlier. steps has the step of each value, by trial and metric.
+func (c *Conclusion) findEarlierValues(steps map[int64]map[string]int64) {
+	c.winnerMetrics.isEarlier = map[string]bool{}
+	trials, _ := c.winnerTrials()
+	for _, index := range trials {
+		for name, step := range steps[index] {
+			if step < steps[index][c.Metric] {
+				c.winnerMetrics.isEarlier[name] = true
+			}
+		}
+	}
 }
 
 // winnerTrials returns the trials behind the stated result of a part's winner, and whether seeds that did badly are missing.
@@ -163,6 +178,9 @@ func (c *Conclusion) setOtherMetrics() {
 		o.Text = MeanText(e.Value, e.HalfWidth(1))
 		if o.Count < o.TotalTrials {
 			o.Text += fmt.Sprintf(" (%d of %d trials)", o.Count, o.TotalTrials)
+		}
+		if o.isTestScore() && o.Kind == sweeps.MetricCurve && c.winnerMetrics.isEarlier[name] {
+			o.Text += " (from an earlier step)"
 		}
 		c.OtherMetrics = append(c.OtherMetrics, o)
 	}

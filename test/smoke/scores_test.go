@@ -197,8 +197,17 @@ func TestATestScoreWithoutAStepBelongsToTheValidationBeforeIt(t *testing.T) {
 	const script = `e=0; for v in 5 9 7 6 4; do e=$((e + 1)); printf 'Validation:\nMRR: 0.%s\n' $1$v; [ $((e % 2)) = 1 ] || printf 'Test:\nMRR: 0.%s\n' ${1}0$e; done`
 	for _, keys := range []string{"", "metrics: all\n", "metrics: [test_MRR]\n"} {
 		swath := scoredSweep(t, script, "{name: MRR, goal: maximize}", keys)
-		swath("run FILE --http off").Want(t, 0).WantStdout(t, "MRR 0.29", "test_MRR 0.202")
+		swath("run FILE --http off").Want(t, 0).WantStdout(t, "MRR 0.29", "test_MRR 0.202\n")
 	}
+	swath := scoredSweep(t, strings.Replace(script, "5 9 7", "5 7 9", 1), "{name: MRR, goal: maximize}", "metrics: all\n")
+	swath("run FILE --http off").Want(t, 0).WantStdout(t, "test_MRR 0.202 (from an earlier step)")
+	swath("results s").Want(t, 0).WantStdout(t, "test_MRR.last")
+}
+
+func TestATestScoreOnAnotherStreamKeepsItsOwnCount(t *testing.T) {
+	t.Parallel()
+	const script = `e=0; for v in 5 9 7; do e=$((e + 1)); echo val_acc: 0.$1$v; echo test_acc: 0.${1}0$e >&2; done`
+	scoredSweep(t, script, "{name: val_acc, goal: maximize}", "")("run FILE --http off").Want(t, 0).WantStdout(t, "test_acc 0.202")
 }
 
 const savesInOut = "env: {OUT: '${checkpoints}'}\n"
@@ -229,6 +238,7 @@ func TestTheTableOfAllMetricsHasTheMainOnes(t *testing.T) {
 	if strings.Contains(o.Out, "grad_norm") {
 		t.Errorf("the table is\n%s", o.Out)
 	}
+	swath("results s --sort grad_norm").Want(t, 0).WantStdout(t, "grad_norm")
 	swath("results s --all-metrics").Want(t, 0).WantStdout(t, "grad_norm")
 	swath("results s --format csv").Want(t, 0).WantStdout(t, "grad_norm")
 }
