@@ -65,6 +65,5 @@
 //   - After early stopping, effects are computed at the last step that all trials reached.
 //   - For importances, each dataset is scaled to the same variance, and extreme results are clipped. The sampler adds chains until each share is
 //     stable to ±0.03. A wider range is advised only for a parameter that explains 3% of the variance, and whose winner lies in the outer quarter.
-//   - Seeds, folds, output paths and secrets are no constants. A sweep's mean in `swath compare A B`, and the dashboard's mean curves, include the
-//     trials of all values of a changed constant.
+//   - Seeds, folds, output paths and secrets are no constants.
 package analysis
