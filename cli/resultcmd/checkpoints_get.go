@@ -152,8 +152,11 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 
 	// Say what was fetched, and how it may differ from the model that the user expects.
 	score, isOwn := progress.ModelScore(file, st.ReadFrom, found.Checkpoint)
+	recorded, hasResult := describeRecordedScore(file, t, opt.out)
 	if isOwn {
 		score = "with " + score
+	} else if hasResult { // that is surer than a pairing by time
+		score = ""
 	}
 	if score != "" {
 		score = ", " + score + ","
@@ -163,7 +166,6 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 		step = ""
 	}
 	a.Note("checkpoint%s of trial %s/%d%s is in %s", step, st.Name, t.Index, score, opt.out)
-	recorded := describeRecordedScore(file, opt.out)
 	if recorded != "" {
 		a.Note("%s", recorded)
 	}
@@ -183,7 +185,7 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 		a.Warn("this is not a final model, because trial %d is %s", t.Index, t.State)
 	case !found.Last && slices.ContainsFunc(uploaded, func(k wire.ListedCheckpoint) bool { return k.Last }):
 		a.Note("it has the trial's best value; --last fetches the last checkpoint, to which a final test score may refer")
-	case recorded != "": // it is surer than a pairing by time
+	case hasResult, found.ValueAmbiguous && recorded != "": // the first note has said it
 	case found.ValueAmbiguous:
 		a.Note("its score is unknown, because %s\nhint: %s", unclearScoreReason(file), unclearScoreHint)
 	default:
@@ -195,10 +197,11 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 }
 
 // describeRecordedScore names the best model in a directory by the scores that frameworks record with them; empty if none has one.
-func describeRecordedScore(file *spec.Spec, dir string) string {
+// hasResult says that this score is the trial's result, which may have been printed with fewer digits.
+func describeRecordedScore(file *spec.Spec, t *sweeps.Trial, dir string) (text string, hasResult bool) {
 	scores := modelstate.Scores(dir, file.Objective.Name)
 	if len(scores) == 0 {
-		return ""
+		return "", false
 	}
 	metric, goal := scores[0].Metric, file.Objective.Goal
 	if metric != file.Objective.Name {
@@ -206,11 +209,11 @@ func describeRecordedScore(file *spec.Spec, dir string) string {
 	}
 	scores = slices.DeleteFunc(scores, func(s modelstate.Score) bool { return s.Metric != metric })
 	best := slices.MinFunc(scores, func(a, b modelstate.Score) int { return cmp.Compare(goal.Cost(a.Value), goal.Cost(b.Value)) })
-	text := fmt.Sprintf("%s has %s %s, according to its own state", best.Model, metric, results.FormatNumber(best.Value))
+	text = fmt.Sprintf("%s has %s %s, according to its own state", best.Model, metric, results.FormatNumber(best.Value))
 	if len(scores) > 1 {
 		text += fmt.Sprintf(", and is the best of %d saved models", len(scores))
 	}
-	return text
+	return text, math.Abs(best.Value-t.Result(file.Objective)) <= 1e-3*math.Abs(best.Value)
 }
 
 // printModelWarnings prints the warnings that may affect a trial's model. If the ranking has selected the trial, the warnings about other

@@ -180,7 +180,7 @@ func (c *Conclusion) setOtherMetrics() {
 			o.Text += fmt.Sprintf(" (%d of %d trials)", o.Count, o.TotalTrials)
 		}
 		if o.isTestScore() && o.Kind == sweeps.MetricCurve && c.winnerMetrics.isEarlier[name] {
-			o.Text += " (from an earlier step)"
+			o.Text += " (possibly from an earlier step)" // steps that are only counted may be off by one
 		}
 		c.OtherMetrics = append(c.OtherMetrics, o)
 	}

@@ -200,7 +200,7 @@ func TestATestScoreWithoutAStepBelongsToTheValidationBeforeIt(t *testing.T) {
 		swath("run FILE --http off").Want(t, 0).WantStdout(t, "MRR 0.29", "test_MRR 0.202\n")
 	}
 	swath := scoredSweep(t, strings.Replace(script, "5 9 7", "5 7 9", 1), "{name: MRR, goal: maximize}", "metrics: all\n")
-	swath("run FILE --http off").Want(t, 0).WantStdout(t, "test_MRR 0.202 (from an earlier step)")
+	swath("run FILE --http off").Want(t, 0).WantStdout(t, "test_MRR 0.202 (possibly from an earlier step)")
 	swath("results s").Want(t, 0).WantStdout(t, "test_MRR.last")
 }
 

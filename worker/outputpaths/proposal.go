@@ -30,8 +30,8 @@ func (p Project) Propose(earlier *Project) (proposal Proposal) {
 	for _, s := range p.outputOptions() {
 		place := p.absolutePath(s.Path)
 		model := p.newestModel(place)
-		isOfLibrary := variableOf(s.Name) == "output_dir" && p.uses().hasLibrarySave
-		isUsed := s.Source != "" || s.IsSaved || isOfLibrary // many scripts use a default only on request
+		isOfLibrary := variableOf(s.Name) == "output_dir" && p.uses().hasLibrarySave && !isFilledDir(place) // its files may be inputs
+		isUsed := s.Source != "" || s.IsSaved || isOfLibrary                                                // many scripts use a default only on request
 		isForModels := isUsed && (s.NamesDirectory() || IsModel(place) || fileio.IsDir(place))
 		switch {
 		case !s.IsFixed(): // each trial has its own already
