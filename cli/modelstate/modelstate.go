@@ -23,7 +23,7 @@ type Score struct {
 func Scores(dir, objective string) (scores []Score) {
 	_ = fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() {
-			return nil
+			return err
 		}
 		file := filepath.Join(dir, filepath.FromSlash(name))
 		switch {
