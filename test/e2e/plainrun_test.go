@@ -42,7 +42,7 @@ func (p plainRuns) want(index, loss, command string) {
 	p.t.Helper()
 	o := p.do("results s --format csv --columns loss.last --where index=="+index).WantStdout(p.t, "\n"+loss+"\n")
 	got := ""
-	if m := regexp.MustCompile("`swath (rerun .*) --home .* --fresh`").FindStringSubmatch(o.Err); m != nil {
+	if m := regexp.MustCompile("`swath (rerun .*) --home .* --fresh`").FindStringSubmatch(p.do("status s").Out); m != nil {
 		got = m[1] + " --fresh"
 	}
 	if got != command || strings.Contains(o.Err, "warning:") != (command != "") {

@@ -32,7 +32,8 @@ func TestWarningsFollowTheResults(t *testing.T) {
 	do("export", "first", "--format", "csv", "-o", export)
 	for name, from := range map[string]string{"directory": export, "table": filepath.Join(export, "trials.csv")} {
 		do("import", from, "--name", name).WantStderr(t, warning)
-		do("results", name).WantStderr(t, warning, "imported with the results")
+		do("results", name).WantStderr(t, warning)
+		do("status", name).WantStdout(t, "imported with the results")
 	}
 	do("export", "first", "-o", filepath.Join(dir, "first.csv")).WantStderr(t, "does not include the warnings")
 
