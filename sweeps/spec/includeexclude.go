@@ -381,9 +381,10 @@ const maxCounted = 10_000
 
 // countIncluded adds the points of include to a count.
 func (p *Plan) countIncluded(n *Count) {
+	const smallItem = 16           // points; such items are always counted, which takes a time linear in their number
 	remaining := int64(maxCounted) // all items share it, so that the time does not grow with their sizes
 	for _, q := range p.subplans {
-		if q.size <= max(remaining, 1) {
+		if q.size <= max(remaining, smallItem) {
 			remaining -= q.size
 			for i := range q.size {
 				if _, err := p.includedTrialAt(q.shift + i); err == nil {
