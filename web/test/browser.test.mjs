@@ -187,7 +187,7 @@ test('brushing an axis filters all views, and the address holds it', async () =>
   const x = box.x + box.width - 60
   await page.mouse.move(x, box.y + 150)
   await page.mouse.down()
-  await page.mouse.move(x, box.y + box.height - 5, { steps: 4 })
+  await page.mouse.move(x, box.y + box.height - 5) // in one step, or the count may be that of a part of the drag
   await page.mouse.up()
   const brushed = await waitUntil('the brush to filter', async () => /^(\d+) of /.exec(await trialCountText())?.[1])
   await waitUntil('the brushed rows', async () => (await rows().count()) === Number(brushed))
