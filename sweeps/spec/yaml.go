@@ -1,9 +1,11 @@
 package spec
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"sort"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -24,7 +26,8 @@ const maxNodes = 1_000_000
 var (
 	yamlLine = lazyregexp.New(`^yaml: (?:line (\d+): )?`)
 	// parserProblem matches messages for which the library counts lines from 0.
-	parserProblem = lazyregexp.New(`^did not find expected (<|node content|'-' indicator|key|',' or)`)
+	parserProblem      = lazyregexp.New(`^did not find expected (<|node content|'-' indicator|key|',' or)`)
+	indentationProblem = lazyregexp.New(`^did not find expected (key|'-' indicator)`)
 )
 
 var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
@@ -167,15 +170,15 @@ func (d *decoder) reportSyntaxError(err error) {
 	at := position{1, 1}
 	if m := yamlLine().FindStringSubmatch(text); m != nil {
 		text = text[len(m[0]):]
-		line, err := strconv.Atoi(m[1])
-		if err != nil {
-			line = 1 // the parser names no line if it is the first
-		}
+		line, _ := strconv.Atoi(cmp.Or(m[1], "1")) // the parser names no line if it is the first
 		if line > 0 {
 			if parserProblem().MatchString(text) {
 				line++
 			}
 			at.line = min(line, len(d.lines))
+			if indentationProblem().MatchString(text) {
+				at.line = d.firstLineWithError(at.line, err)
+			}
 			rest := strings.TrimLeft(d.lines[at.line-1], " \t")
 			indent := strings.TrimSuffix(d.lines[at.line-1], rest)
 			at.column = 1 + len(indent)
@@ -196,6 +199,19 @@ func (d *decoder) reportSyntaxError(err error) {
 		text = "the indentation of this line matches no line above it"
 	}
 	d.errorAt(at, "not valid YAML: %s", text)
+}
+
+// firstLineWithError returns the line, from a given one on, with which the file gets an error. The library names the line where the enclosing block starts.
+func (d *decoder) firstLineWithError(from int, wanted error) int {
+	found := from + sort.Search(len(d.lines)-from+1, func(more int) bool {
+		head := strings.Join(d.lines[:from+more], "\n")
+		err := decodeYAML(yaml.NewDecoder(strings.NewReader(head)), new(yaml.Node))
+		return err != nil && err.Error() == wanted.Error()
+	})
+	if found > len(d.lines) {
+		return from
+	}
+	return found
 }
 
 // nodeCounter computes how many nodes a document has after its aliases are expanded.
