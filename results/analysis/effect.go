@@ -107,7 +107,7 @@ func (c *Conclusion) estimateEffects(winner *Configuration) {
 		e.Sentence = c.effectSentence(&e)
 		switch {
 		case e.Sentence != "":
-		case e.differenceBound < meaningful:
+		case e.differenceBound < meaningful, meaningful > 0 && !math.IsNaN(e.differenceBound) && c.isInertInLargeSweep(f.Name, list):
 			c.NoEffectParams = append(c.NoEffectParams, f.Name)
 		default:
 			c.UnclearParams = append(c.UnclearParams, f.Name)
@@ -122,22 +122,44 @@ func (c *Conclusion) estimateEffects(winner *Configuration) {
 }
 
 // smallestMeaningfulEffect returns half the standard deviation of the results of the better half of the compared configurations. A very bad
-// level of one parameter thus cannot hide the effect of another. It returns 0 if trials were stopped early, failed or diverged, because the
-// survivors of good and bad levels are alike.
+// level of one parameter thus cannot hide the effect of another. It returns 0 if trials were stopped early, or more than 1% of the configurations
+// failed or diverged, because the survivors of good and bad levels are alike.
 func (c *Conclusion) smallestMeaningfulEffect(tried, compared []*Configuration) float64 {
-	hasLostTrials := slices.ContainsFunc(tried, func(s *Configuration) bool { return s.Failed+s.Diverged > 0 })
+	hasLostTrials := 100*count(tried, func(s *Configuration) bool { return s.Failed+s.Diverged > 0 }) > len(tried)
 	if hasLostTrials || (c.StoppedEarly > 0 && !c.AllStoppedEarly) {
 		return 0
 	}
-	bestFirst := slices.SortedStableFunc(slices.Values(compared), func(a, b *Configuration) int {
-		return cmp.Compare(c.Goal.Cost(float64(a.Mean)), c.Goal.Cost(float64(b.Mean)))
-	})
 	var values []float64
-	for _, s := range bestFirst[:(len(bestFirst)+1)/2] {
+	for _, s := range c.betterHalf(compared) {
 		values = append(values, s.values...)
 	}
 	_, sd, _ := results.MeanWithInterval(values)
 	return sd / 2
+}
+
+func (c *Conclusion) betterHalf(list []*Configuration) []*Configuration {
+	bestFirst := slices.SortedStableFunc(slices.Values(list), func(a, b *Configuration) int {
+		return cmp.Compare(c.Goal.Cost(float64(a.Mean)), c.Goal.Cost(float64(b.Mean)))
+	})
+	return bestFirst[:(len(bestFirst)+1)/2]
+}
+
+// isInertInLargeSweep reports whether the levels of a parameter do not differ among the better half of a large sweep either. With many levels,
+// the largest difference that chance gives may exceed a meaningful effect even after thousands of trials.
+func (c *Conclusion) isInertInLargeSweep(name string, list []*Configuration) bool {
+	const minConfigurations = 1000
+	if len(list) < minConfigurations {
+		return false
+	}
+	f := c.newFactor(name, c.betterHalf(list), false)
+	for a := range f.Labels {
+		for b := range a {
+			if min(len(f.levels[a]), len(f.levels[b])) < minPerLevel || f.Difference(a, b).isSignificant(PairCount(len(f.Labels))) {
+				return false
+			}
+		}
+	}
+	return len(f.Labels) > 1
 }
 
 // IsFullFactorial reports whether the results come from a grid of several parameters in which all values of a parameter have equally many

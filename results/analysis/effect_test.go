@@ -105,3 +105,35 @@ func TestIdenticalSeedsGiveAScoreWithoutInterval(t *testing.T) {
 		}
 	}
 }
+
+func TestThousandsOfTrialsShowThatAParameterIsInert(t *testing.T) {
+	search := func(trials int, effect func(a float64, level int64) float64) (rows []results.Row) {
+		random := rand.New(rand.NewPCG(5, 6))
+		for range trials {
+			a, level := random.Float64(), random.Int64N(20)
+			rows = append(rows, finishedRow(0.8+effect(a, level)+0.01*random.NormFloat64(), "a", a, "b", string(rune('a'+level))))
+		}
+		rows[7].State, rows[7].Class = sweeps.TrialFailed, sweeps.ClassExit
+		return rows
+	}
+	flat := func(float64, int64) float64 { return 0 }
+	hiddenByBadTrials := func(a float64, level int64) float64 {
+		if a < 0.4 {
+			return -0.7
+		}
+		return 0.02 * float64(level%2)
+	}
+	for name, c := range map[string]struct {
+		rows    []results.Row
+		isInert bool
+	}{
+		"2,000 trials":     {search(2000, flat), true},
+		"5,000 trials":     {search(5000, flat), true},
+		"100 trials":       {search(100, flat), false},
+		"an effect hidden": {search(5000, hiddenByBadTrials), false},
+	} {
+		if found := conclusionOf(t, "method: random\n", c.rows); slices.Contains(found.NoEffectParams, "b") != c.isInert {
+			t.Errorf("%s: %q", name, found.EffectSentences())
+		}
+	}
+}

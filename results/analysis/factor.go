@@ -109,16 +109,24 @@ func (f *Factor) findPairs(list []*Configuration, values []any, names []string) 
 	}
 }
 
+// minPerLevel is how many configurations each of many levels needs for a comparison.
+const minPerLevel = 20
+
 // binIntoRanges replaces many numbers by three ranges with about the same number of configurations. sorted has the values of all configurations.
-// A few other values, such as null, keep their own levels. Many strings have no order that could join them, and get no levels.
+// A few other values, such as null, keep their own levels. Many strings have no order that could join them, and get no levels
+// unless there are many configurations for each.
 func (f *Factor) binIntoRanges(sorted []any) {
 	const parts = 3
 	isOther := func(v any) bool { _, ok := results.AsNumber(v); return !ok }
 	numbers := slices.DeleteFunc(sorted, isOther)
 	distinct := f.Low
 	others := count(distinct, isOther)
+	hasManyStrings := isOther(distinct[0]) || others > maxGridValues
+	if hasManyStrings && len(distinct) <= maxPairedLevels && len(sorted) >= minPerLevel*len(distinct) {
+		return
+	}
 	f.Low, f.high = nil, nil
-	if isOther(distinct[0]) || others > maxGridValues {
+	if hasManyStrings {
 		return
 	}
 	from := 0
