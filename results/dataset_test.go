@@ -168,6 +168,7 @@ func TestKindsAndEligibility(t *testing.T) {
 		{sweeps.TrialFinished, sweeps.ClassStopped, 1, 1, 9, kindStopped, true},
 		{sweeps.TrialFinished, sweeps.ClassOK, math.NaN(), 1, 9, kindDiverged, false},
 		{sweeps.TrialFailed, sweeps.ClassDiverged, 1, 1, 9, kindDiverged, false},
+		{sweeps.TrialFinished, sweeps.ClassStopped, math.NaN(), 1, 9, kindDiverged, false},
 		{sweeps.TrialFailed, "", 1, 1, 9, kindFailed, false},
 		{sweeps.TrialCancelled, "", 1, 1, 9, kindCancelled, false},
 		{sweeps.TrialRunning, "", 1, 1, 27, kindRunning, true},

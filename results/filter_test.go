@@ -14,8 +14,8 @@ import (
 // A word that a column never has finds nothing, whatever the trials are.
 func TestHintsOfWords(t *testing.T) {
 	for where, want := range map[string]string{
-		`state == "done"`:                   `no trial has the state "done": it is one of pending, running, finished, failed, cancelled, waiting`,
-		`"Failed" != state`:                 `no trial has the state "Failed": it is one of pending, running, finished, failed, cancelled, waiting`,
+		`state == "done"`:                   `no trial has the state "done": it is one of pending, running, finished, failed, cancelled, waiting, stopped early, diverged, no result, infeasible`,
+		`"Failed" != state`:                 `no trial has the state "Failed": it is one of pending, running, finished, failed, cancelled, waiting, stopped early, diverged, no result, infeasible`,
 		`class in ["ok", "timed out"]`:      `no trial has the class "timed out": it is one of ok, exit, signal, oom, timeout, diverged, lost, preempted, spec, stopped, cancelled`,
 		`state == "waiting" or class == ""`: "",
 		`"noon" < started`:                  `"noon" is not a time; write it as in started > "2026-12-20 12:00", in UTC`,

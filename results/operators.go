@@ -203,6 +203,7 @@ func (c *compiler) compileComparison(n *ast.BinaryNode, left, right node) (node,
 	}
 	c.hintUnknownEnumValue(left, n.Right)
 	c.hintUnknownEnumValue(right, n.Left)
+	left, right = c.withFinerStates(left, n.Right), c.withFinerStates(right, n.Left)
 	left, right = c.coerceTimeLiteral(right, left, n.Left), c.coerceTimeLiteral(left, right, n.Right)
 	if !left.kind.isComparableTo(right.kind) {
 		return node{}, c.errorAt(n.Location(), "%s cannot be compared with %s%s%s", left, right, left.typeErrorNote, right.typeErrorNote)
@@ -259,6 +260,7 @@ func (c *compiler) hintUnknownEnumValue(column node, with ast.Node) {
 		for _, s := range append(sweeps.TrialStates(), sweeps.TrialWaiting) {
 			possible = append(possible, string(s))
 		}
+		possible = append(possible, finerStates...)
 	case columns.Class:
 		for _, class := range sweeps.Classes() {
 			possible = append(possible, string(class))
@@ -266,16 +268,27 @@ func (c *compiler) hintUnknownEnumValue(column node, with ast.Node) {
 	default:
 		return
 	}
-	v, _ := literalValue(with)
-	words, is := v.([]any)
-	if !is {
-		words = []any{v}
-	}
-	for _, w := range words {
-		if word, is := w.(string); is && word != "" && !slices.Contains(possible, word) {
+	for _, word := range literalWords(with) {
+		isShortForm := column.name == columns.State && word == string(sweeps.ClassStopped)
+		if word != "" && !isShortForm && !slices.Contains(possible, word) {
 			c.hints = append(c.hints, fmt.Sprintf("no trial has the %s %q: it is one of %s", column.name, word, strings.Join(possible, ", ")))
 		}
 	}
+}
+
+// literalWords returns the strings of a constant, or of a list of constants.
+func literalWords(n ast.Node) (words []string) {
+	v, _ := literalValue(n)
+	items, is := v.([]any)
+	if !is {
+		items = []any{v}
+	}
+	for _, item := range items {
+		if word, is := item.(string); is {
+			words = append(words, word)
+		}
+	}
+	return words
 }
 
 // comparisonNode returns a comparison of two nodes. It evaluates to a fault if one of the values is a fault. test has
@@ -315,6 +328,7 @@ func (c *compiler) compileIn(n *ast.BinaryNode, left node) (node, error) {
 		return node{}, c.errorAt(n.Location(), "in needs a list on its right, as in [2, 4], not %s", right)
 	}
 	c.hintUnknownEnumValue(left, n.Right)
+	left = c.withFinerStates(left, n.Right)
 	if set, ok := literalValue(n.Right); ok {
 		return c.compileInLiteral(left, set), nil
 	}

@@ -146,10 +146,9 @@ func (r *Row) Completion(metric string) sweeps.Completion {
 
 // completion is [Row.Completion] for a scan.
 func (c Cursor) completion(metric string) sweeps.Completion {
-	state := sweeps.TrialState(c.value(columns.Key{Name: columns.State}).str)
 	class := sweeps.Class(c.value(columns.Key{Name: columns.Class}).str)
 	last := c.value(columns.Key{Space: columns.Last, Name: metric})
-	return sweeps.CompletionOf(state, class, last.floatOrNaN(), last.kind != missing)
+	return sweeps.CompletionOf(c.state(), class, last.floatOrNaN(), last.kind != missing)
 }
 
 func (c Cursor) unranked() sweeps.Unranked {

@@ -57,7 +57,7 @@ func Summarize(rows []Row, objective sweeps.Objective, configurations spec.Confi
 		if r.State == sweeps.TrialWaiting {
 			s.Waiting++
 		}
-		if r.IsStoppedEarly() {
+		if r.IsStoppedEarly() && !r.HasDiverged(objective.Name) {
 			s.StoppedEarly++
 		}
 		if r.State == sweeps.TrialFinished && len(r.ViolatedConstraints) > 0 {

@@ -14,22 +14,6 @@ import (
 // This file decides what a program that draws trials must not infer from their values: how each has ended, whether it can be the best,
 // and which trials share a configuration.
 
-// trialKind says how a trial has ended. The dashboard relies on these numbers.
-type trialKind uint8
-
-const (
-	kindFinished trialKind = iota
-	kindStopped
-	kindRunning
-	kindDiverged
-	kindFailed
-	kindShort // it finished with a smaller budget than another trial of a multi-fidelity search
-	kindCancelled
-	kindPending
-)
-
-var trialKindNames = []string{"finished", "stopped early", "running", "diverged", "failed", "smaller budget", "cancelled", "pending"}
-
 // The roles of columns that are no [spec.Role].
 const (
 	RoleBudget      = "budget"      // the parameter that a multi-fidelity search raises
@@ -73,7 +57,7 @@ func (d *Dataset) trialFacts() ([]Data, error) {
 			objectives, hashConfiguration = c.source.File.Objectives(), configurationHasher(c.source, c.batch)
 		}
 		hasDiverged := slices.ContainsFunc(objectives, func(o sweeps.Objective) bool { return c.completion(o.Name) == sweeps.CompletionDiverged })
-		kind := c.kind(hasDiverged)
+		kind := c.kind(objectives)
 		if kind == kindFinished && c.budget() < fullBudgets[c.source] {
 			kind = kindShort
 		}
@@ -89,24 +73,6 @@ func (d *Dataset) trialFacts() ([]Data, error) {
 		{Name: OfEligible, Kind: OfEligible, Type: typeNumber, Values: eligible},
 		{Name: OfConfiguration, Kind: OfConfiguration, Type: typeNumber, Values: configurations},
 	}, err
-}
-
-func (c Cursor) kind(hasDiverged bool) trialKind {
-	switch state := sweeps.TrialState(c.value(columns.Key{Name: columns.State}).str); {
-	case state == sweeps.TrialRunning:
-		return kindRunning
-	case state == sweeps.TrialCancelled:
-		return kindCancelled
-	case !state.Terminal():
-		return kindPending
-	case hasDiverged, c.completion("") == sweeps.CompletionDiverged:
-		return kindDiverged
-	case state == sweeps.TrialFailed:
-		return kindFailed
-	case c.completion("") == sweeps.CompletionStopped:
-		return kindStopped
-	}
-	return kindFinished
 }
 
 // budget returns how long a trial of a multi-fidelity search trained; NaN for other methods.
@@ -128,7 +94,7 @@ func (d *Dataset) fullBudgets() (map[*Source]float64, error) {
 		return full, nil
 	}
 	return full, d.scan(nil, nil, func(c Cursor, _ columns.Place) bool {
-		if c.budget() > full[c.source] && c.kind(false) == kindFinished && !c.isExtension() {
+		if c.budget() > full[c.source] && c.kind(nil) == kindFinished && !c.isExtension() {
 			full[c.source] = c.budget()
 		}
 		return true

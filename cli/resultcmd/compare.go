@@ -163,27 +163,15 @@ func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []s
 		return c, fmt.Errorf("cannot compare %s with itself\nhint: specify two different sweeps", set)
 	}
 
-	// Collect the values that each parameter takes in each sweep.
-	paramValues := make([]map[string]*results.ParamValues, len(set.Sweeps))
-	params := map[string]bool{}
-	trialCounts := make([]int, len(set.Sweeps))
-	for i, st := range set.Sweeps {
+	for _, st := range set.Sweeps {
 		a.printResultWarnings(st, st.Name+": ")
 		c.Names = append(c.Names, st.Name)
-		paramValues[i] = map[string]*results.ParamValues{}
-		one := &query.SweepSet{Sweeps: set.Sweeps[i : i+1], Files: set.Files[i : i+1]}
-		// Trials that extend has added may have parameters that the file lacks.
-		_, _, err := cl.QueryColumns(ctx, one.Question(results.Question{Sort: "index"}, "*"), func(_ sweeps.TrialNames, b *columns.Batch) error {
-			trialCounts[i] += b.Rows()
-			return results.CollectParamValues(paramValues[i], b)
-		})
-		if err != nil {
-			return c, err
-		}
-		for name := range paramValues[i] {
-			params[name] = true
-		}
 	}
+	compared, pairs, err := pairTrials(ctx, cl, set)
+	if err != nil {
+		return c, err
+	}
+	c.Pairs = pairs
 
 	addRow := func(kind, name string, value func(i int) any) {
 		values := make([]any, len(set.Sweeps))
@@ -192,23 +180,9 @@ func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []s
 		}
 		c.Add(kind, name, values...)
 	}
-	// A parameter that is constant within each sweep is part of the change between them. The trials of a pair agree in all others.
-	var pairedParams, seeds []string
-	for _, name := range slices.Sorted(maps.Keys(params)) {
-		addRow("parameter", name, func(i int) any { return paramValues[i][name].Summary() })
-		varies := false
-		for i := range paramValues {
-			varies = varies || paramValues[i][name].Varies(trialCounts[i])
-		}
-		isSeed := name == results.SeedParam || slices.ContainsFunc(set.Files, func(f *spec.Spec) bool { return slices.Contains(f.SeedParameters(), name) })
-		switch {
-		case varies && isSeed:
-			seeds = append(seeds, name)
-		case varies:
-			pairedParams = append(pairedParams, name)
-		}
+	for _, name := range analysis.ParamsOf(compared) {
+		addRow("parameter", name, func(i int) any { return compared[i].Values[name].Summary() })
 	}
-
 	addRow("run", "method", func(i int) any { return string(set.Files[i].Method) })
 	addRow("run", "code", func(i int) any {
 		if codes := set.Sweeps[i].CodeVersions; len(codes) > 0 {
@@ -222,7 +196,7 @@ func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []s
 	if c.Changes, err = a.changedFiles(ctx, cl, set); err != nil {
 		return c, err
 	}
-	err = a.addMetricComparison(ctx, cl, set, pairedParams, seeds, &c)
+	err = a.addMetricComparison(ctx, cl, set, &c)
 	return c, err
 }
 
@@ -258,8 +232,8 @@ func addDataVersions(list []*sweeps.SweepStatus, c *analysis.Comparison) {
 	}
 }
 
-// addMetricComparison adds the metrics with a goal, and the pairs of trials that share parameters.
-func (a *commands) addMetricComparison(ctx context.Context, cl *home.Client, set *query.SweepSet, pairedParams, seeds []string, c *analysis.Comparison) error {
+// addMetricComparison adds the metrics with a goal.
+func (a *commands) addMetricComparison(ctx context.Context, cl *home.Client, set *query.SweepSet, c *analysis.Comparison) error {
 	a.query.PrintHints(analysis.WhyNotComparable(c.Names, set.Files))
 	goals := results.GoalsOf(set.Files...)
 	var agg []string
@@ -294,7 +268,7 @@ func (a *commands) addMetricComparison(ctx context.Context, cl *home.Client, set
 		}
 		c.Add("metric", name, values...)
 	}
-	return addTrialPairs(ctx, cl, set, pairedParams, seeds, c)
+	return nil
 }
 
 // aggregateLatestTrials aggregates the trials of one of the sweeps that keep its constraints, and have the latest value of each edited constant.
@@ -323,22 +297,20 @@ func (a *commands) aggregateLatestTrials(ctx context.Context, cl *home.Client, s
 	return groups, err
 }
 
-// addTrialPairs compares the objective between those trials of two sweeps that have the same parameters.
-func addTrialPairs(ctx context.Context, cl *home.Client, set *query.SweepSet, pairedParams, seeds []string, c *analysis.Comparison) error {
-	objective := set.Objective()
-	if objective == "" || len(pairedParams) == 0 || len(c.Names) != 2 {
-		return nil
+// pairTrials reads the parameters of several sweeps, and compares the trials that share them; see [analysis.PairTrials].
+func pairTrials(ctx context.Context, cl *home.Client, set *query.SweepSet) ([]analysis.ComparedSweep, *analysis.Pairs, error) {
+	compared := make([]analysis.ComparedSweep, len(set.Sweeps))
+	for i, st := range set.Sweeps {
+		compared[i] = analysis.ComparedSweep{Name: st.Name, File: set.Files[i]}
+		one := &query.SweepSet{Sweeps: set.Sweeps[i : i+1], Files: set.Files[i : i+1]}
+		addTrials := func(_ sweeps.TrialNames, b *columns.Batch) error { return compared[i].AddTrials(b) }
+		if _, _, err := cl.QueryColumns(ctx, one.Question(results.Question{Sort: "index"}, "*"), addTrials); err != nil {
+			return nil, nil, err
+		}
 	}
-	by := "sweep"
-	for _, name := range slices.Concat(pairedParams, seeds) {
-		by += ",params[" + strconv.Quote(name) + "]"
-	}
-	groups, _, err := cl.QueryGroups(ctx, set.Question(results.Question{GroupBy: by, Agg: "mean(best[" + strconv.Quote(objective) + "])"}, ""))
-	if errors.Is(err, sweeps.ErrInvalid) {
-		return nil // too many groups to pair them
-	}
-	if err == nil {
-		c.Pairs = analysis.PairedDifference(objective, c.Names, pairedParams, seeds, groups)
-	}
-	return err
+	pairs, err := analysis.PairTrials(compared, set.Objective(), func(q results.Question) (sweeps.TrialGroups, error) {
+		groups, _, err := cl.QueryGroups(ctx, set.Question(q, ""))
+		return groups, err
+	})
+	return compared, pairs, err
 }

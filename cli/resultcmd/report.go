@@ -20,6 +20,7 @@ import (
 	"swath/internal/shell"
 	"swath/proto/wire"
 	"swath/results"
+	"swath/results/analysis"
 	"swath/results/claims"
 	"swath/results/figures"
 	"swath/results/plot"
@@ -75,6 +76,7 @@ func (a *commands) writeReport(ctx context.Context, names []string, opt reportOp
 	}
 	defer cl.Close()
 	var list []report.Sweep
+	var set query.SweepSet
 	for _, name := range names {
 		s, err := a.collectReportData(ctx, cl, name, opt.where, app.SplitList(opt.images))
 		if err != nil {
@@ -95,8 +97,15 @@ func (a *commands) writeReport(ctx context.Context, names []string, opt reportOp
 			return err
 		}
 		list = append(list, s)
+		set.Sweeps, set.Files = append(set.Sweeps, s.SweepStatus), append(set.Files, s.File)
 	}
-	d, err := report.New(list, console.Now())
+	var pairs *analysis.Pairs
+	if len(list) == 2 && list[0].ID != list[1].ID && opt.where == "" {
+		if _, pairs, err = pairTrials(ctx, cl, &set); err != nil {
+			return err
+		}
+	}
+	d, err := report.New(list, pairs, console.Now())
 	if err != nil {
 		return err
 	}

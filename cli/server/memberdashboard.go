@@ -66,7 +66,14 @@ func (a *Host) proxyAsMember(ctx context.Context, cl *home.Client, address strin
 	}
 	defer p.Close()
 	mux := http.NewServeMux()
-	mux.Handle("/", newReverseProxy(to, &http.Transport{TLSClientConfig: cl.DashboardTLSConfig()}))
+	proxy := newReverseProxy(to, &http.Transport{TLSClientConfig: cl.DashboardTLSConfig()})
+	proxy.ModifyResponse = func(r *http.Response) error {
+		if r.StatusCode == http.StatusUnauthorized { // no token in the page could replace this command's certificate
+			r.Header.Set("Swath-Login", "command")
+		}
+		return nil
+	}
+	mux.Handle("/", proxy)
 	mux.HandleFunc("DELETE /api/login", func(w http.ResponseWriter, r *http.Request) { // it would revoke the command line's certificate
 		web.WriteUnavailable(w, r, errors.New("this page uses the login of `swath ui`\nhint: stop that command with Ctrl-C"))
 	})

@@ -237,16 +237,15 @@ func (a *commands) printStatus(
 		state += ": " + st.Reason
 	}
 	printRow("state", "%s", state)
-	stopped := ""
-	if summary != nil && summary.StoppedEarly > 0 {
-		stopped = fmt.Sprintf(" (%d stopped early)", summary.StoppedEarly)
-	}
 	active := fmt.Sprint(st.Begun, " running")
 	if isOffline && st.Counts.Running > 0 { // the records may also lack the start of a trial
 		active = fmt.Sprint(st.Counts.Running, " in an unknown state")
 	}
-	printRow("trials", "%s ended: %d finished%s, %d failed, %d cancelled; %s, %d to retry",
-		console.EndedOfTotal(st), st.Counts.Finished, stopped, st.Counts.Failed, st.Counts.Cancelled, active, st.Counts.Retrying)
+	planned := *st
+	planned.Total = spec.PlannedTrials(st)
+	printRow("trials", "%s ended: %d finished%s, %d failed%s, %d cancelled; %s, %d to retry",
+		console.EndedOfTotal(&planned), st.Counts.Finished, summary.DescribeFinerStates(sweeps.TrialFinished),
+		st.Counts.Failed, summary.DescribeFinerStates(sweeps.TrialFailed), st.Counts.Cancelled, active, st.Counts.Retrying)
 	printRows("failed", failures)
 	if st.ReusedTrials > 0 {
 		printRow("reused", "%s reused the result of an identical trial of another sweep", console.TrialCount(st.ReusedTrials))

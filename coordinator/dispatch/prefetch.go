@@ -261,5 +261,5 @@ func (s *State) onReturned(now time.Time, e AttemptReturned) {
 		return // a repeated report, or the trial went elsewhere already
 	}
 	w := s.workers[e.Worker]
-	s.endAttemptOnWorker(now, now, sw, w, t, sweeps.Outcome{Class: sweeps.ClassPreempted, ExitCode: -1, Message: "returned by " + w.Name + " before it was started"}, nil)
+	s.endAttemptOnWorker(now, now, sw, w, t, sweeps.Outcome{Class: sweeps.ClassPreempted, ExitCode: -1}, nil)
 }

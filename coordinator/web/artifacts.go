@@ -49,7 +49,7 @@ func inlineContentType(name string) string {
 }
 
 // serveArtifactList lists the files that a sweep's trials wrote. The parameter trials selects trials, such as trials=1,4-9.
-// With scores=true, images have their scores.
+// With scores=true, images have their scores. With replaced=true, it includes the files that a rerun has replaced.
 func (s *Server) serveArtifactList(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
 	wanted, err := parseIndexRanges(r.FormValue("trials"))
 	if err != nil {
@@ -61,7 +61,7 @@ func (s *Server) serveArtifactList(w http.ResponseWriter, r *http.Request, c *co
 	}
 	out := []artifact{}
 	for _, a := range list {
-		if !wanted.has(a.Index) || a.IsReplaced() {
+		if !wanted.has(a.Index) || (a.IsReplaced() && r.FormValue("replaced") != "true") {
 			continue
 		}
 		unit, step := a.Step()
@@ -71,7 +71,7 @@ func (s *Server) serveArtifactList(w http.ResponseWriter, r *http.Request, c *co
 			Series:  a.Series(),
 			Unit:    unit,
 			Step:    step,
-			Image:   strings.HasPrefix(inlineContentType(a.Name), "image/"),
+			Image:   strings.HasPrefix(inlineContentType(a.Name), "image/") && !a.IsReplaced(), // galleries show only the current result
 			Size:    a.Size,
 			SavedAt: a.Saved.UTC(),
 			Worker:  a.Worker,

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"strconv"
 	"time"
 
 	"swath/coordinator"
@@ -16,6 +17,7 @@ import (
 type trialDetails struct {
 	stepUnits
 	Trial       *results.Row `json:"trial"` // null if it was never started
+	State       string       `json:"state"` // as in the table of trials
 	Class       sweeps.Class `json:"class,omitempty"`
 	Error       string       `json:"error,omitempty"`
 	Explanation []string     `json:"explained"` // as by `swath explain`
@@ -66,14 +68,18 @@ func (s *Server) serveTrialDetails(w http.ResponseWriter, r *http.Request, c *co
 	if out.Explanation, err = c.Explain(ctx, name); err != nil {
 		return err
 	}
-	t, err := c.TrialWithSummaries(name)
-	if errors.Is(err, sweeps.ErrNotFound) {
-		return writeJSON(w, out)
-	}
+	sw, file, err := readSweepAndFile(c, sweeps.SweepID(r.PathValue("sweep")))
 	if err != nil {
 		return err
 	}
-	sw, file, err := readSweepAndFile(c, t.Sweep)
+	t, err := c.TrialWithSummaries(name)
+	if errors.Is(err, sweeps.ErrNotFound) {
+		out.State = "not started"
+		if index, err := strconv.ParseInt(r.PathValue("index"), 10, 64); err == nil && index < sw.Next {
+			out.State = "skipped"
+		}
+		return writeJSON(w, out)
+	}
 	if err != nil {
 		return err
 	}
@@ -87,7 +93,7 @@ func (s *Server) serveTrialDetails(w http.ResponseWriter, r *http.Request, c *co
 	}
 	row := results.FromTrial(complete, results.ObjectivesOf(file), time.Now())
 	row.Tags, row.Note = secretsToHide(w).HideInEach(annotations[t.Index].Tags), secretsToHide(w).Hide(annotations[t.Index].Note)
-	out.Trial = &row
+	out.Trial, out.State = &row, row.ShownState(file.Objectives())
 	if t.State.Terminal() { // otherwise the outcome is that of an earlier attempt
 		out.Class, out.Error = row.Class, row.Error
 	}
@@ -100,7 +106,7 @@ func (s *Server) serveTrialDetails(w http.ResponseWriter, r *http.Request, c *co
 	if t.State == sweeps.TrialRunning {
 		latest.Outcome = sweeps.Outcome{}
 	}
-	if t.Attempt > 0 {
+	if t.Attempt > 0 && !t.WasReturned() {
 		out.Attempts = append(out.Attempts, attemptOf(latest))
 	}
 	for i := len(t.Past) - 1; i >= 0; i-- {

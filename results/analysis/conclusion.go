@@ -116,6 +116,14 @@ func ConcludeSweep(name string, file *spec.Spec, rows []results.Row) *Conclusion
 	return c
 }
 
+// DescribeFinerStates is [results.DescribeFinerStates] for the trials of a conclusion, which may be nil.
+func (c *Conclusion) DescribeFinerStates(state sweeps.TrialState) string {
+	if c == nil {
+		return ""
+	}
+	return results.DescribeFinerStates(c.rows, state, c.file.Objectives())
+}
+
 // ConcludeDataset is like [Conclude] for the trials of a dataset that match a filter expression. If some trials were stopped early,
 // it reads their curves and computes the effects at the last step that all trials reached.
 func ConcludeDataset(d *results.Dataset, where string) (*Conclusion, error) {

@@ -136,6 +136,7 @@ func (p *partRanking) countTrials() {
 		r := &p.rows[i]
 		_, ok := p.resultOf(r)
 		switch {
+		case r.HasDiverged(p.metric): // whatever stopped it
 		case r.IsStoppedEarly():
 			p.stoppedCount++
 			isShortest := p.commonStep == 0 || r.LastStep < p.commonStep

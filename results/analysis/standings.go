@@ -64,6 +64,8 @@ func (s *Configuration) remark() string {
 	switch {
 	case s.fresh != nil:
 		return "fresh seeds"
+	case s.hasSurvivorBias: // it ranks below complete configurations
+		return s.MissingTrialsText()
 	case s.Unchecked:
 		return "fewer seeds"
 	case s.IsDistantContender:

@@ -85,7 +85,7 @@ func reports(name string, value func(p sweeps.Params) float64) func(*sweeps.Tria
 // renderBothFormats writes the report in both formats.
 func renderBothFormats(t *testing.T, list ...report.Sweep) (page, markdown string) {
 	t.Helper()
-	d, err := report.New(list, begun.Add(time.Hour))
+	d, err := report.New(list, nil, begun.Add(time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -325,7 +325,7 @@ func TestReportBeginsWithWhatItLeavesOut(t *testing.T) {
 	} {
 		s := sweep(t, file, 2, reports("loss", func(sweeps.Params) float64 { return 1 }))
 		change(&s)
-		d, err := report.New([]report.Sweep{s}, begun)
+		d, err := report.New([]report.Sweep{s}, nil, begun)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -447,7 +447,7 @@ func TestTrainingAndTestOfTheBestSettingsShareAFigure(t *testing.T) {
 		reports("test_loss", func(sweeps.Params) float64 { return float64(tr.Index) })(tr)
 		reports("train_loss", func(sweeps.Params) float64 { return -float64(tr.Index) })(tr)
 	})
-	d, err := report.New([]report.Sweep{s}, begun)
+	d, err := report.New([]report.Sweep{s}, nil, begun)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -485,7 +485,7 @@ func TestPicturesDoNotMakeAReportHuge(t *testing.T) {
 		s.Files = append(s.Files, figures.File{Artifact: sweeps.Artifact{Name: name, Kept: true}})
 	}
 	s.Open = func(figures.File) ([]byte, error) { return b.Bytes(), nil }
-	d, err := report.New([]report.Sweep{s}, begun)
+	d, err := report.New([]report.Sweep{s}, nil, begun)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -528,7 +528,7 @@ func TestReportShowsPictures(t *testing.T) {
 		t.Errorf("%d files were read, want 9", read)
 	}
 	s.Open = func(figures.File) ([]byte, error) { return nil, errors.New("the line is dead") }
-	if _, err := report.New([]report.Sweep{s}, begun); err == nil {
+	if _, err := report.New([]report.Sweep{s}, nil, begun); err == nil {
 		t.Error("pictures that cannot be read are no error")
 	}
 }
@@ -673,7 +673,7 @@ func TestAValueHasOneColorInAReportOfSeveralSweeps(t *testing.T) {
 		file := "name: " + name + "\nprogram: t.py\nmethod: grid\nmetric: {name: loss}\nparameters: {opt: {values: " + values + "}}"
 		return sweep(t, file, 2, reports("loss", func(p sweeps.Params) float64 { return float64(len(p["opt"].(string))) }))
 	}
-	d, err := report.New([]report.Sweep{of("a", "[adam, sgd]"), of("b", "[adam, lion]")}, begun)
+	d, err := report.New([]report.Sweep{of("a", "[adam, sgd]"), of("b", "[adam, lion]")}, nil, begun)
 	if err != nil {
 		t.Fatal(err)
 	}

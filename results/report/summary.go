@@ -19,10 +19,7 @@ func (s *Sweep) scope() (list []string) {
 	if s.State == sweeps.SweepFinished {
 		return list
 	}
-	total := s.Total
-	if s.Closed { // the total has only the trials that started
-		total = s.plannedTrials()
-	}
+	total := spec.PlannedTrials(s.SweepStatus)
 	completed := s.Counts.Finished + s.Counts.Failed
 	progress := pluralize(completed, "trial")
 	if total >= 0 {
@@ -37,16 +34,6 @@ func (s *Sweep) scope() (list []string) {
 		return append(list, fmt.Sprintf("The sweep is unfinished: it was paused after %s.", progress))
 	}
 	return append(list, fmt.Sprintf("The sweep is unfinished: it is still running, after %s.", progress))
-}
-
-// plannedTrials returns how many trials the sweep has if it runs to its end, or -1 if that is unknown.
-func (s *Sweep) plannedTrials() int64 {
-	if _, plan, err := spec.ReadSweep(s.Sweep); err == nil {
-		if count := plan.Count(); count.Bounded && count.Exact {
-			return max(count.Trials, s.Total)
-		}
-	}
-	return -1
 }
 
 // leadSentence returns the highlighted answer. It names the values of a single winner; several winners have a table.
