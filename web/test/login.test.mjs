@@ -128,6 +128,22 @@ test('Log out is not offered to the account on loopback, or under swath ui', asy
   }
 })
 
+test('under swath ui, a revoked login says how to log in again', async (t) => {
+  const laptop = ['--home', join(makeTempDir(), 'home')]
+  runSwath(['login', createToken('viewer', '--name', 'fred'), ...laptop])
+  const ui = startSwath(['ui', '--no-browser', '--http', '127.0.0.1:0', ...laptop])
+  t.after(() => ui.stop())
+  const page = await open(t, await ui.waitForOutput(/(http:\S+#key=\S+)\s/))
+  await region(page, 'Sweeps').waitFor()
+  await page.goto(new URL('/new', page.url()).href)
+  await page.getByText('You are logged in as a viewer').waitFor()
+
+  runSwath(['token', 'revoke', 'fred', ...home])
+  await page.reload()
+  await page.getByRole('heading', { name: 'Log in again' }).waitFor()
+  assert.equal(await page.getByLabel('Token').count(), 0)
+})
+
 test('under swath ui, a page that is reloaded while the coordinator is down says so, and comes back', async (t) => {
   const laptop = ['--home', join(makeTempDir(), 'home')]
   runSwath(['login', createToken('viewer', '--name', 'emil'), ...laptop])

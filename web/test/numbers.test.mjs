@@ -14,6 +14,9 @@ import {
   formatMeanWithMargin,
 } from '../src/ui/format'
 import { bestSoFarHistory } from '../src/trials/history'
+import { axisBinsOf } from '../src/draw/bins'
+import { meanConcurrency } from '../src/trials/concurrency'
+import { filterAdvice } from '../src/trials/filteradvice'
 import { brushExpression, brushOf, brushTest, parseBrushes, serializeBrushes } from '../src/trials/brush'
 import { withUpdates } from '../src/trials/data'
 import { applyFilter } from '../src/trials/filter'
@@ -433,4 +436,37 @@ test('the leaderboard groups parts and running trials, and has the winner of eve
     leaderboardEntries(modelOf(data, { standings: { leaders } }), 4).map((e) => `${e.group} ${e.mean}`),
     ['opt=a 0.4', 'opt=a 0.3', 'opt=b 0.7', 'running 0.9'],
   )
+})
+
+test('a cell of a heat map names all that it holds', () => {
+  for (const count of [20, 70, 500]) {
+    const texts = Array.from({ length: count }, (_, i) => `${i}m${i}`)
+    const bins = axisBinsOf({ of: 'parameter', texts, values: Float64Array.from(texts.keys()) })
+    for (const [value, text] of texts.entries()) {
+      const bin = bins.binByRow[value]
+      const { low, high } = bins.range(bin)
+      assert.ok(low <= value && value <= high, text)
+      assert.ok(bins.contents[bin].startsWith(texts[low]) && bins.contents[bin].includes(texts[high]), text)
+    }
+  }
+})
+
+test('the timeline of many short trials never exceeds the slots', () => {
+  const trials = Array.from({ length: 8000 }, (_, i) => i)
+  const model = modelOf(
+    dataOf('minimize', trials, {
+      started: { of: 'start', values: trials.map((i) => 1e9 * (1 + Math.floor(i / 4))) },
+      duration_s: { of: 'trial', values: trials.map(() => 1) },
+    }),
+  )
+  const { running, end } = meanConcurrency(model, 333)
+  assert.equal(end, 2000)
+  assert.ok(running.every((n) => Math.abs(n - 4) < 1e-6))
+})
+
+test('a filter on a scaled metric says what to type', () => {
+  const model = modelOf(dataOf('maximize', [0.9], { 'best.score': { factor: 100 } }))
+  assert.match(filterAdvice(model, 'best.score > 90'), /type `best\.score \* 100`/)
+  assert.equal(filterAdvice(model, 'best.score * 100 > 90'), '')
+  assert.equal(filterAdvice(model, 'index > 90'), '')
 })

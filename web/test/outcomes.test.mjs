@@ -89,6 +89,71 @@ describe('actions and the start page', { concurrency: 3 }, () => {
     await waitForStatus(page, 'finished', '15 of 15')
   })
 
+  test('a trial has one state in the table, the filter, its page and a comparison', async (t) => {
+    const { page, submit } = await setUp(t, 1)
+    await submit('s', sweepFile('case $x in 1) echo loss=1;; 2) echo loss=nan;; esac', upTo(3)))
+    await page.goto('/sweep/s')
+    await waitForStatus(page, 'finished', '3 of 3')
+    await page.locator('.status', { hasText: '1 diverged' }).getByText('1 with no result').waitFor()
+    for (const [index, state] of [
+      [1, 'diverged'],
+      [2, 'no result'],
+    ]) {
+      await page.goto('/sweep/s')
+      await page.getByRole('combobox', { name: 'Filter' }).fill(`state == "${state}"`)
+      await page.locator('.count', { hasText: '1 of 3' }).waitFor()
+      await page.locator('#trials .state', { hasText: state }).waitFor()
+      await page.goto(`/sweep/s/${index}`)
+      await page.locator('.status .state', { hasText: state }).waitFor()
+      await page.getByRole('cell', { name: state, exact: true }).waitFor()
+      await page.goto(`/compare/s?trials=0,${index}`)
+      await page.locator('td .state', { hasText: state }).waitFor()
+    }
+  })
+
+  test('an edit conflict shows the new version and keeps the text', async (t) => {
+    const { page, post, submit } = await setUp(t, 0)
+    const source = sweepFile('echo loss=$x', upTo(2))
+    await submit('s', source)
+    await page.goto('/sweep/s')
+    await page.locator('.source summary').click()
+    await button(page, 'Edit').click()
+    const editor = page.getByRole('textbox', { name: 'Sweep file' })
+    await editor.fill(source + 'priority: 1')
+    await post('/sweeps/s/edit', { source: source + 'retries: 3' })
+    await page.locator('.conflict pre', { hasText: 'retries: 3' }).waitFor()
+    assert.equal(await editor.inputValue(), source + 'priority: 1')
+    await button(page, 'Continue with my text').click()
+    await button(page, 'Apply changes').click()
+    await page.locator('.source details > pre', { hasText: 'priority: 1' }).waitFor()
+  })
+
+  test('the model that a rerun has replaced can be downloaded', async (t) => {
+    const { hold, page, post, submit } = await setUp(t, 1)
+    const script = `echo loss=$x; if [ -e ${hold} ]; then echo old >$SWATH_CHECKPOINT_DIR/model; fi`
+    await submit('s', sweepFile(script, upTo(1)))
+    await page.goto('/sweep/s')
+    await waitForStatus(page, 'finished', '1 of 1')
+    rmSync(hold)
+    await post('/sweeps/s/rerun', { indices: [0] })
+    await page.goto('/sweep/s/0')
+    const link = await page.getByRole('link', { name: 'replaced/1/checkpoint/model' }).getAttribute('href')
+    assert.equal(await (await page.request.get(link)).text(), 'old\n')
+  })
+
+  test('the page of several sweeps says which is better, and names each winner', async (t) => {
+    const { page, submit } = await setUp(t, 1)
+    await submit('a', sweepFile('echo loss=1$x', upTo(2)))
+    await submit('b', sweepFile('echo loss=$x', upTo(2)))
+    await submit('c', sweepFile('echo acc=$x', upTo(2)).replace('loss, goal: minimize', 'acc, goal: maximize'))
+    await page.goto('/sweep/a,b')
+    await page.locator('.verdict', { hasText: /The winner of b is the best.* over 2 pairs/ }).waitFor()
+    await page.goto('/sweep/a,c')
+    await page.locator('.winner', { hasText: 'acc 2' }).waitFor()
+    await page.locator('.winner', { hasText: 'loss 11' }).waitFor()
+    assert.equal(await page.locator('.verdict').count(), 0)
+  })
+
   test('a rerun resumes a sweep that failures have paused', async (t) => {
     const { hold, page, submit } = await setUp(t, 1)
     await submit('s', sweepFile(`[ ! -e ${hold} ] && echo loss=$x`, upTo(30), 'retries: 0'))

@@ -28,6 +28,9 @@ export let currentUser = '' // who uses this page; empty if the coordinator has 
 // or a certificate, such as that of `swath ui`.
 export let hasBrowserLogin = false
 
+// hasLostCommandLogin says that the coordinator no longer accepts the login of the `swath ui` that serves this page.
+export let hasLostCommandLogin = false
+
 // otherOwnerNotice names the owner of another user's sweep, before the user changes it.
 export const otherOwnerNotice = (owner?: string): string =>
   owner && currentUser && owner !== currentUser ? `This sweep belongs to ${owner}. ` : ''
@@ -45,6 +48,7 @@ async function fetchAndTrackLogin(path: string, init?: RequestInit): Promise<Res
   currentUser = decodeURIComponent(r.headers.get('Swath-Person') ?? '') || currentUser
   const isStranger = r.status === 401 && !(path === '/api/login' && init?.method === 'POST')
   if (isStranger || r.headers.has('Swath-Role')) hasBrowserLogin = r.headers.get('Swath-Login') === 'browser'
+  if (isStranger) hasLostCommandLogin = r.headers.get('Swath-Login') === 'command'
   if (!r.ok) {
     const text = await r.text()
     let reason = text

@@ -47,6 +47,7 @@ export interface Attempt {
 
 export interface TrialDetails extends StepUnits {
   trial: TrialRow | null
+  state: string // as in the table of trials
   class?: string
   error?: string
   explained: string[]

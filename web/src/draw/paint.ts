@@ -91,6 +91,7 @@ export const colorOfKind = (trialKind: number): string | undefined =>
     [TrialKind.diverged]: colors.diverged,
     [TrialKind.failed]: colors.failed,
     [TrialKind.cancelled]: colors.muted,
+    [TrialKind.noResult]: colors.muted,
   })[trialKind]
 
 // drawTrialMarker draws a trial: as a dot, as a ring if it was stopped early or is short, with a halo while it runs, as

@@ -29,7 +29,7 @@ import { MetricCharts, trialColorLookupIfFew } from '../views/metrics'
 
 interface ComparedTrial extends TrialRow {
   error: string
-  stopped: boolean
+  shownState: string
 }
 
 export function ComparePage({ sweep }: { sweep: string }) {
@@ -56,19 +56,17 @@ export function ComparePage({ sweep }: { sweep: string }) {
               `${sweepApiPath(sweep)}/trials${queryString({ where: filterForTrials(sweep, numbers) })}`,
             )
           : []
-      const stopped =
+      const unusual = `state in ["failed", "stopped early", "diverged", "no result", "infeasible"]`
+      const where = `(${filterForTrials(sweep, numbers)}) && ${unusual}`
+      const explained =
         found.length > 0
-          ? await getJsonWhenOnline<TrialRow[]>(
-              `${sweepApiPath(sweep)}/trials${queryString({ where: `(${filterForTrials(sweep, numbers)}) && class == "stopped"` })}`,
-            )
+          ? await getJsonWhenOnline<TrialRow[]>(`${sweepApiPath(sweep)}/trials${queryString({ where })}`)
           : []
-      const errors = await Promise.all(
+      const ends = await Promise.all(
         found.map((r) =>
-          r.state === 'failed'
-            ? getJsonWhenOnline<TrialDetails>(`${sweepApiPath(r.sweep ?? sweep)}/trials/${r.index}`).then(
-                (t) => t.error ?? '',
-              )
-            : '',
+          explained.some((other) => other.trial === r.trial && other.sweep === r.sweep)
+            ? getJsonWhenOnline<TrialDetails>(`${sweepApiPath(r.sweep ?? sweep)}/trials/${r.index}`)
+            : undefined,
         ),
       )
       const all = await Promise.all(names.map((n) => getJsonWhenOnline<SweepDetails>(sweepApiPath(n))))
@@ -77,8 +75,8 @@ export function ComparePage({ sweep }: { sweep: string }) {
       setRows(
         found.map((r, i) => ({
           ...r,
-          error: errors[i]!,
-          stopped: r.state === 'finished' && stopped.some((s) => s.trial === r.trial),
+          error: ends[i]?.error ?? '',
+          shownState: ends[i]?.state ?? r.state,
           index: r.sweep ? encodeTrialNumber(names.indexOf(r.sweep), r.index) : r.index,
         })),
       )
@@ -242,7 +240,7 @@ export function ComparePage({ sweep }: { sweep: string }) {
                 <th scope="row">state</th>
                 {rows.map((r) => (
                   <td key={r.index}>
-                    <TrialStateBadge state={r.stopped ? 'stopped early' : r.state} />
+                    <TrialStateBadge state={r.shownState} />
                   </td>
                 ))}
               </tr>

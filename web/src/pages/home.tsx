@@ -73,7 +73,7 @@ export function HomePage() {
             ) : (
               'Run'
             )}{' '}
-            <code>swath run @quickstart</code> in a terminal.
+            <code>swath {home.running ? 'submit' : 'run'} @quickstart</code> in a terminal.
           </p>
         ) : (
           <SweepList

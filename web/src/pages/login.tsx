@@ -6,6 +6,7 @@ import {
   currentUser,
   getJsonWhenOnline,
   hasBrowserLogin,
+  hasLostCommandLogin,
   postAndDispatchChanged,
   role,
 } from '../api/requests'
@@ -63,7 +64,16 @@ export function LoginPage({ refusal, setRefusal }: { refusal: Refusal; setRefusa
     void logIn(request).then((next) => (next ? setRefusal(next) : location.reload()))
   return (
     <Page breadcrumbs={[]} allSweeps={[]}>
-      {hasBrowserLogin ? (
+      {hasLostCommandLogin ? (
+        <div class="login">
+          <h1>Log in again</h1>
+          {reason && <ErrorMessage error={`The login failed: ${reason}.`} />}
+          <p>
+            This page uses the login of <code>swath ui</code>. Stop that command, log in with <code>swath login</code>,
+            and start it again. You may need a new token from an admin.
+          </p>
+        </div>
+      ) : hasBrowserLogin ? (
         <div class="login">
           <h1>
             You are logged in as {currentUser} ({role})

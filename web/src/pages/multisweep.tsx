@@ -1,16 +1,17 @@
 // The page of several sweeps: the winners of each, and the views of all their trials together.
 
 import { useContext, useState } from 'preact/hooks'
-import { useFetchedJson, useResponse, useSettledText } from '../api/hooks'
+import { useResponse, useSettledText } from '../api/hooks'
 import { queryString, sweepApiPath, trialPagePath } from '../api/paths'
 import { getJsonWithRetries, userMayChangeSweepOf } from '../api/requests'
 import { type Conclusion, type Winner } from '../api/results'
 import { type Sweep } from '../api/sweeps'
 import { useThrottledRequest } from '../api/throttle'
 import { type FilteredTrials, useModel, useModelAfterFigures, useSweeps } from '../trials/hooks'
-import { labelOf } from '../trials/labels'
+import { displayFactorOf, labelOf } from '../trials/labels'
 import { Trials } from '../trials/trials'
 import { ErrorMessage } from '../ui/components'
+import { formatNumber } from '../ui/format'
 import { Link } from '../ui/link'
 import { Page, loadingPage } from '../ui/page'
 import { ProgressBar, SweepState } from '../ui/sweepstate'
@@ -55,13 +56,22 @@ function SweepWinners({ trials, sweeps, alive }: { trials: Trials; sweeps: Sweep
     async () => setWinners(Object.fromEntries(await Promise.all(sweeps.map(loadWinners))) as typeof winners),
     [trials.data.revision],
   )
-  const comparability = useFetchedJson<{ reasons: string[] }>(
+  const comparability = useResponse<{ reasons: string[]; verdict?: string[] }>(
     `${sweepApiPath(trials.sweep)}/comparability`,
-    trials.data.revision.settings,
-  )
+    trials.data.revision,
+    2000,
+  )?.value
   const winnersOf = (sweep: Sweep) => winners[sweep.id]?.filter((w) => w.feasible) ?? []
   const cost = (sweep: Sweep) => (trials.maximize ? -1 : 1) * (winnersOf(sweep)[0]?.score.value ?? NaN)
-  const sorted = [...sweeps].sort((a, b) => (trials.isRankable && cost(a) - cost(b)) || 0)
+  const lacksWinner = (sweep: Sweep) => Number(Number.isNaN(cost(sweep)))
+  const sorted = [...sweeps].sort(
+    (a, b) => lacksWinner(a) - lacksWinner(b) || (trials.isRankable && cost(a) - cost(b)) || 0,
+  )
+  const heading = trials.isRankable ? labelOf(trials.result.label) : 'winner'
+  const formatScore = ({ metric = '' }: Sweep, { score }: Winner) =>
+    trials.isRankable
+      ? trials.format(trials.result, score.value ?? NaN)
+      : `${labelOf(metric)} ${formatNumber((score.value ?? NaN) * displayFactorOf(metric))}`
   return (
     <section aria-label="Sweeps">
       <header class="head">
@@ -72,12 +82,13 @@ function SweepWinners({ trials, sweeps, alive }: { trials: Trials; sweeps: Sweep
           <b>Not comparable:</b> {reason}
         </p>
       ))}
+      {comparability?.verdict && <p class="about verdict">{comparability.verdict.join(' ')}</p>}
       <div class="scroll">
         <table class="list winners">
           <thead>
             <tr>
               <th>name</th>
-              {trials.isRankable && <th>{labelOf(trials.result.label)}</th>}
+              <th>{heading}</th>
               {showOwner && <th>owner</th>}
               <th>state</th>
               <th>trials</th>
@@ -89,19 +100,17 @@ function SweepWinners({ trials, sweeps, alive }: { trials: Trials; sweeps: Sweep
                 <td>
                   <Link to={`/sweep/${encodeURIComponent(s.name)}`}>{s.name}</Link>
                 </td>
-                {trials.isRankable && (
-                  <td class="winner" data-label={labelOf(trials.result.label)}>
-                    {winnersOf(s).map((w) => (
-                      <div key={w.best_trial}>
-                        <b>{trials.format(trials.result, w.score.value ?? NaN)}</b>{' '}
-                        <Link to={trialPagePath(s.name, w.best_trial)}>trial {w.best_trial}</Link>{' '}
-                        <span class="quiet">
-                          {[w.for && `for ${w.for}`, describeMean(w.score)].filter(Boolean).join(', ')}
-                        </span>
-                      </div>
-                    ))}
-                  </td>
-                )}
+                <td class="winner" data-label={heading}>
+                  {winnersOf(s).map((w) => (
+                    <div key={w.best_trial}>
+                      <b>{formatScore(s, w)}</b>{' '}
+                      <Link to={trialPagePath(s.name, w.best_trial)}>trial {w.best_trial}</Link>{' '}
+                      <span class="quiet">
+                        {[w.for && `for ${w.for}`, describeMean(w.score)].filter(Boolean).join(', ')}
+                      </span>
+                    </div>
+                  ))}
+                </td>
                 {showOwner && <td class="owner">{s.by}</td>}
                 <td>
                   <SweepState sweep={s} alive={alive} />

@@ -3,7 +3,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { useEventStream } from '../api/events'
 import { useFetchedJson } from '../api/hooks'
-import { postAndDispatchChanged } from '../api/requests'
+import { postAndDispatchChanged, userMaySubmit } from '../api/requests'
 import { type Home, type Plan, type Sweep, type SweepFileProblem } from '../api/sweeps'
 import { ErrorMessage, NameValueList } from '../ui/components'
 import { flattenParameters, formatCount, formatParameterValue, formatWithCommas } from '../ui/format'
@@ -97,6 +97,12 @@ export function SubmitPage() {
     area.current?.setSelectionRange(from + problem.column - 1, from + (lines[problem.line - 1]?.length ?? 0))
   }
   const isValid = plan && plan.mistakes.length === 0
+  if (!userMaySubmit())
+    return (
+      <Page breadcrumbs={[['new sweep', '/new']]} connection={connection}>
+        <p class="empty">You are logged in as a viewer. To submit a sweep, ask an admin for the role researcher.</p>
+      </Page>
+    )
   return (
     <Page breadcrumbs={[['new sweep', '/new']]} connection={connection}>
       <div class="submit">

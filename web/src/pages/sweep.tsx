@@ -8,7 +8,7 @@ import { userMayChangeSweepOf } from '../api/requests'
 import { type Conclusion, type Importances, type Winner } from '../api/results'
 import { type SweepDetails } from '../api/sweeps'
 import { type FilteredTrials, useModel, useModelAfterFigures, useSweeps } from '../trials/hooks'
-import { TrialKind, Trials } from '../trials/trials'
+import { Trials } from '../trials/trials'
 import { ErrorMessage } from '../ui/components'
 import { formatWithCommas } from '../ui/format'
 import { Page, loadingPage } from '../ui/page'
@@ -41,7 +41,7 @@ export function SweepPage({ name }: { name: string }) {
       <SweepStatus
         sweep={sweep}
         connection={connection}
-        stoppedEarly={data ? new Trials(data).countsByKind[TrialKind.stopped]! : 0}
+        countsByKind={data ? new Trials(data).countsByKind : []}
         hasResults={data !== undefined && !isBehind && shownProgress === data.revision.progress}
       />
       {error && <ErrorMessage error={error} />}
@@ -129,7 +129,7 @@ function SweepResults({ trials, sweep, onShown, onTagged }: SweepResultsProps) {
       }
       onTagged={mayChange ? onTagged : undefined}
       canRerun={mayChange && sweep.trainer !== 'imported' && sweep.state !== 'cancelling'}
-      scatter={!conclusion?.tradeoffs}
+      showsTradeoffs={Boolean(conclusion?.tradeoffs ?? conclusion?.parts?.[0]?.tradeoffs)}
       isBuiltIn={Boolean(sweep.trainer)}
       summary={<Summary {...summary} isLoading={isLoading} />}
     >

@@ -18,6 +18,7 @@ export function SweepFileEditor({ sweep, onSaved }: { sweep: SweepDetails; onSav
   const [edition, setEdition] = useState(0)
   const [editResult, setEditResult] = useState<EditResult | null>(null)
   const [error, setError] = useState('')
+  const hasConflict = sweep.edition > edition
   const edit = (preview: boolean) =>
     postAndDispatchChanged<EditResult>(`${sweepApiPath(sweep.id)}/edit`, {
       source: text,
@@ -29,8 +30,8 @@ export function SweepFileEditor({ sweep, onSaved }: { sweep: SweepDetails; onSav
       return e
     })
   useThrottledRequest(
-    () => (text === null ? Promise.resolve() : edit(true).catch((e: Error) => setError(e.message))),
-    [text],
+    () => (text === null || hasConflict ? Promise.resolve() : edit(true).catch((e: Error) => setError(e.message))),
+    [text, edition],
     400,
     'user',
   )
@@ -74,7 +75,16 @@ export function SweepFileEditor({ sweep, onSaved }: { sweep: SweepDetails; onSav
               onInput={(e) => setText(e.currentTarget.value)}
             />
             <div aria-live="polite">
-              {error && <ErrorMessage error={error} />}
+              {hasConflict ? (
+                <div class="conflict">
+                  <ErrorMessage error="The file was edited while you were typing. Your text is above, and this is the new version:" />
+                  <pre>{sweep.source}</pre>
+                  <button onClick={() => setEdition(sweep.edition)}>Continue with my text</button>{' '}
+                  <span class="quiet">Applying it replaces this version, so copy what should stay.</span>
+                </div>
+              ) : (
+                error && <ErrorMessage error={error} />
+              )}
               {editResult?.mistakes.map((m, i) => (
                 <p class="error" key={i}>
                   {m.line > 0 && `line ${m.line}: `}
@@ -101,10 +111,10 @@ export function SweepFileEditor({ sweep, onSaved }: { sweep: SweepDetails; onSav
                   ))}
               </PageControls.Provider>
               <div class="buttons">
-                <button onClick={() => setText(null)}>Close</button>
+                <button onClick={() => setText(null)}>{text === sweep.source ? 'Close' : 'Discard changes'}</button>
                 <button
                   class="main"
-                  disabled={!editResult || editResult.mistakes.length > 0 || text === sweep.source}
+                  disabled={hasConflict || !editResult || editResult.mistakes.length > 0 || text === sweep.source}
                   onClick={() => void save()}
                 >
                   Apply changes

@@ -2,6 +2,7 @@
 
 import { type Connection } from '../api/events'
 import { type SweepDetails } from '../api/sweeps'
+import { TrialKind } from '../trials/trials'
 import { useRerenderOnInterval } from '../ui/components'
 import { formatElapsedAndRemaining } from '../ui/elapsed'
 import { formatCount, formatWithCommas } from '../ui/format'
@@ -15,11 +16,13 @@ import { sweepControls } from './sweepactions'
 interface SweepStatusProps {
   sweep: SweepDetails
   connection: Connection
-  stoppedEarly: number
+  countsByKind: number[] // empty until the trials are loaded
   hasResults: boolean // whether the page shows the final results of a finished sweep
 }
 
-export function SweepStatus({ sweep, connection, stoppedEarly, hasResults }: SweepStatusProps) {
+export function SweepStatus({ sweep, connection, countsByKind, hasResults }: SweepStatusProps) {
+  const renderCount = (kind: number, text: string) =>
+    countsByKind[kind]! > 0 && <span>{`${formatWithCommas(countsByKind[kind]!)} ${text}`}</span>
   return (
     <section class="status">
       <h1 title={sweep.name}>{sweep.name}</h1>
@@ -32,12 +35,14 @@ export function SweepStatus({ sweep, connection, stoppedEarly, hasResults }: Swe
       <ProgressBar sweep={sweep} />
       {sweep.running > 0 && <span>{sweep.running} running</span>}
       {sweep.failed > 0 && <span class="bad">{sweep.failed} failed</span>}
-      {stoppedEarly > 0 && <span>{formatWithCommas(stoppedEarly)} stopped early</span>}
+      {renderCount(TrialKind.stopped, 'stopped early')}
+      {renderCount(TrialKind.diverged, 'diverged')}
+      {renderCount(TrialKind.noResult, 'with no result')}
       {sweep.reused > 0 && <span>{sweep.reused} reused</span>}
       <ElapsedTime sweep={sweep} lastContact={connection.state === 'gone' ? connection.lastContact : undefined} />
       {sweep.description && <p class="about">{sweep.description}</p>}
       <PageControls.Provider value={sweepControls(sweep, connection.editable)}>
-        {sweep.reason && <StatusMessage text={sweep.reason} />}
+        {sweep.reason && <StatusMessage text={sweep.reason.replace(/^by /, `The sweep was ${sweep.state} by `)} />}
         {sweep.read_from && <ObjectiveSourceNote from={sweep.read_from} sweep={sweep} />}
         <StatusWarnings warnings={sweep.warnings} />
         {!sweep.alive && sweep.state === 'running' && (

@@ -40,7 +40,8 @@ function useTrial(sweep: string, index: number, attempt: string) {
     )
   useThrottledRequest(load, [latestEvent], 50, 'points')
   useLayoutEffect(() => setOutput(noOutput), [attempt])
-  const connection = useEventStream('/api/events' + queryString({ sweep, log: `${sweep}/${index}`, attempt }), {
+  const followed = error && isNotFound(error) ? { quiet: 'true' } : { sweep, log: `${sweep}/${index}`, attempt }
+  const connection = useEventStream('/api/events' + queryString(followed), {
     again: setLatestEvent,
     sweep: (data) => {
       const update = data as ProgressUpdate
@@ -86,7 +87,7 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
   const state = t?.state
   const objective = trial.metrics.find((m) => t && m.name in t.best)?.name
   const ended = state && hasEnded(state)
-  const stopped = state === 'finished' && trial.class === 'stopped'
+  const stopped = trial.state === 'stopped early'
   const measured = trial.metrics.filter(isMeasured)
   const settings = trial.metrics.filter((m) => m.kind === 'setting')
   // The curves of a trial that has ended are not loaded again for every event of its sweep.
@@ -117,7 +118,11 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
               sweep={sweep}
               title="Rerun"
               text={`Trial ${index} runs again with the same parameters. The new results replace the old ones.`}
-              run={() => postAndDispatchChanged(`${sweepApiPath(sweep)}/rerun`, { indices: [index] }).then(load)}
+              run={() =>
+                postAndDispatchChanged(`${sweepApiPath(sweep)}/rerun`, { indices: [index] })
+                  .then(() => setAttempt(''))
+                  .then(load)
+              }
             />
           )
         )
@@ -133,13 +138,7 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
             onChange={editable ? () => void load() : undefined}
           />
         )}
-        {stopped ? (
-          <span class="state stopped">stopped early</span>
-        ) : state ? (
-          <TrialStateBadge state={state} />
-        ) : (
-          <span class="quiet">not started</span>
-        )}
+        {t ? <TrialStateBadge state={trial.state} /> : <span class="quiet">{trial.state}</span>}
         {t && t.duration_s > 0 && <span>{formatDuration(t.duration_s)}</span>}
         <SweepOwner owner={owner} />
         {t?.worker && <span class="quiet">on {t.worker}</span>}
@@ -214,7 +213,7 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
           <pre>{trial.command}</pre>
         </section>
       )}
-      <TrialHistory details={trial} stopped={stopped} />
+      <TrialHistory details={trial} />
       {error && <ErrorMessage error={error.message} />}
     </Page>
   )

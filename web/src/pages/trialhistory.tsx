@@ -1,11 +1,11 @@
 // The attempts of a trial, the reasons for its state, and its checkpoints.
 
-import { type TrialDetails } from '../api/trials'
+import { type Attempt, type TrialDetails } from '../api/trials'
 import { checkpointStep } from '../trials/labels'
 import { useRerenderOnInterval } from '../ui/components'
 import { formatBytes, formatDuration, formatTimestamp, secondsSince } from '../ui/format'
 
-export function TrialHistory({ details, stopped }: { details: TrialDetails; stopped: boolean }) {
+export function TrialHistory({ details }: { details: TrialDetails }) {
   useRerenderOnInterval()
   return (
     <section>
@@ -29,13 +29,7 @@ export function TrialHistory({ details, stopped }: { details: TrialDetails; stop
                   <td>{a.worker}</td>
                   <td>{a.started ? formatTimestamp(a.started) : '–'}</td>
                   <td>{a.started ? formatDuration(secondsSince(a.started, a.ended)) : '–'}</td>
-                  <td title={a.message}>
-                    {!a.ended
-                      ? 'running'
-                      : stopped && a === details.attempts[0]
-                        ? 'stopped early'
-                        : a.message || a.class}
-                  </td>
+                  <td title={a.message}>{describeAttempt(a, details)}</td>
                 </tr>
               ))}
             </tbody>
@@ -55,6 +49,13 @@ export function TrialHistory({ details, stopped }: { details: TrialDetails; stop
       )}
     </section>
   )
+}
+
+// describeAttempt says how an attempt has ended. That of a finished trial has the trial's state, which may be "diverged".
+function describeAttempt(attempt: Attempt, details: TrialDetails): string | undefined {
+  if (!attempt.ended) return 'running'
+  const hasFinishedTrial = attempt === details.attempts[0] && details.trial?.state === 'finished'
+  return hasFinishedTrial ? details.state : attempt.message || attempt.class
 }
 
 // withoutRepetitions drops the lines of a trial's explanation that the page shows elsewhere: its attempts, and its

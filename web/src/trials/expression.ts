@@ -12,7 +12,11 @@ interface Operand {
   values: Float64Array
   text?: string
   texts?: string[]
+  isState?: boolean
 }
+
+// The coordinator also knows finer states, such as "diverged".
+const recordedStates = ['pending', 'waiting', 'running', 'finished', 'failed', 'cancelled']
 
 const tokenPattern =
   /\s*(?:(\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)|"([^"\\]*)"|([\p{L}_][\p{L}\p{N}_.]*(?:\["[^"\\]*"\])?|&&|\|\||[<>=!]=|[-+*/()<>!,[\]]))\s*/uy
@@ -81,19 +85,23 @@ function compareOperands(a: Operand, operator: string, b: Operand): Operand {
     const found = a.texts.map((t) => Number(search(t, b.text!)))
     return { type: 'truth', values: a.values.map((place) => found[place] ?? 0) }
   }
-  if (!['==', '!='].includes(operator)) throw unsupportedExpression
+  if (!['==', '!='].includes(operator) || (a.isState && !recordedStates.includes(b.text))) throw unsupportedExpression
   const place = a.texts.indexOf(b.text)
   return combineOperands(a, { ...b, values: b.values.fill(place) }, 'text', 'truth', operators[operator]!)
 }
 
 // columnOperand returns the values of a column that has one type. The category null is a missing value.
-function columnOperand({ type, values, texts, literals }: Column): Operand {
+function columnOperand({ of, name, type, values, texts, literals }: Column): Operand {
   if (type === 'list' || type === 'mixed') throw unsupportedExpression
   if (!literals) return { type, values, ...(type === 'text' && { texts: [] }) }
   const valueOf = (literal: string, i: number) =>
     literal === 'nil' ? NaN : type === 'number' ? Number(literal) : type === 'boolean' ? Number(literal === 'true') : i
   const categories = literals.map(valueOf)
-  return { type, values: values.map((v) => categories[v] ?? NaN), ...(type === 'text' && { texts: texts! }) }
+  return {
+    type,
+    values: values.map((v) => categories[v] ?? NaN),
+    ...(type === 'text' && { texts: texts!, isState: of === 'trial' && name === 'state' }),
+  }
 }
 
 // fixEqualsAndQuoteValues reads a single = as ==, which it can only mean. It also quotes a word that is a value of the

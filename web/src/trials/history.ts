@@ -25,7 +25,7 @@ const rowsByEndTime = memoize((data: TrialData): Int32Array => {
 // bestSoFarHistory includes the time of failed trials, but not their values.
 export function bestSoFarHistory(model: SweepModel): BestSoFarHistory {
   const durations = model.column('duration_s')
-  const { kinds, eligible, mask } = model
+  const { kinds, eligible, mask, configurations } = model
   const results = model.result.values
   const sign = model.maximize ? 1 : -1
   const h: BestSoFarHistory = {
@@ -35,11 +35,15 @@ export function bestSoFarHistory(model: SweepModel): BestSoFarHistory {
     records: [],
     since: 0,
   }
+  const hasSeeds = model.averagedParameters.length > 0 && !model.hasRepeatedSeeds
+  const seen = new Set<number>()
   let best = -Infinity
   for (const r of rowsByEndTime(model.data)) {
     if (!mask[r] || kinds[r] === TrialKind.running || kinds[r] === TrialKind.pending) continue
     h.spent[r] = h.total += h.timed ? durations.values[r]! || 0 : 1
-    h.since++
+    const isAnotherSeed = hasSeeds && seen.has(configurations[r]!) // it is no further try of the search
+    if (hasSeeds) seen.add(configurations[r]!)
+    if (!isAnotherSeed) h.since++
     if (!eligible[r] || !Number.isFinite(results[r]) || sign * results[r]! <= best) continue
     best = sign * results[r]!
     h.records.push(r)

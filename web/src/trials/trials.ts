@@ -10,7 +10,7 @@ import { multiplyAll } from './labels'
 import { type Lazy, lazyValuesOf } from './memoize'
 import { sortedIndices } from './order'
 
-// TrialKind chooses a trial's mark in all views. The numbers are those of results/trialfacts.go.
+// TrialKind chooses a trial's mark in all views. The numbers are those of results/trialstate.go.
 export const TrialKind = {
   finished: 0,
   stopped: 1,
@@ -19,7 +19,8 @@ export const TrialKind = {
   failed: 4,
   short: 5, // it finished with a smaller budget than others
   cancelled: 6,
-  pending: 7,
+  noResult: 7,
+  pending: 8,
 } as const
 
 export class Trials {

@@ -26,10 +26,15 @@ interface ScoredArtifact extends Artifact {
 
 // useArtifacts returns the artifacts of some trials; null until they are loaded. It loads them again when reloadKey
 // changes.
-function useArtifacts(sweep: string, trialIndices: number[], reloadKey: unknown): ScoredArtifact[] | NotLoaded {
+function useArtifacts(
+  sweep: string,
+  trialIndices: number[],
+  reloadKey: unknown,
+  replaced = '',
+): ScoredArtifact[] | NotLoaded {
   const [list, set] = useState<ScoredArtifact[] | null>(null)
   const trials = formatIndexRanges([...new Set(trialIndices)])
-  const path = `${sweepApiPath(sweep)}/artifacts${queryString({ trials, scores: 'true' })}`
+  const path = `${sweepApiPath(sweep)}/artifacts${queryString({ trials, scores: 'true', replaced })}`
   useThrottledRequest(async () => set(trials ? await getJsonWhenOnline<ScoredArtifact[]>(path) : []), [path, reloadKey])
   return list
 }
@@ -346,7 +351,7 @@ function ImageDialog(p: {
 
 // TrialArtifacts shows the artifacts of a trial: its images in order, then links to other files.
 export function TrialArtifacts({ sweep, index, reloadKey }: { sweep: string; index: number; reloadKey: unknown }) {
-  const all = useArtifacts(sweep, [index], reloadKey)
+  const all = useArtifacts(sweep, [index], reloadKey, 'true')
   const [enlargedName, enlarge] = useState('') // a position would change when new images arrive
   if (!all || all.length === 0) return null
   const images = all.filter((a) => a.image)

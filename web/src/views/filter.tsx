@@ -4,14 +4,17 @@ import { useEffect, useId, useRef, useState } from 'preact/hooks'
 import { useSettledText } from '../api/hooks'
 import { isOffline } from '../api/offline'
 import { isMultiSweep } from '../api/paths'
+import { RefusedError } from '../api/requests'
 import { useThrottledRequest } from '../api/throttle'
 import { brushExpression } from '../trials/brush'
 import { evaluateFilterIfSupported, fixEqualsAndQuoteValues } from '../trials/expression'
+import { filterAdvice } from '../trials/filteradvice'
 import { findMatchingTrials, setBrushes } from '../trials/hooks'
 import { type SweepModel } from '../trials/model'
 import { ErrorMessage, memo } from '../ui/components'
 import { copyText } from '../ui/copy'
 import { formatCount, formatNumber, formatWithCommas } from '../ui/format'
+import { TextWithCode } from '../ui/textwithcode'
 import { urlParams, useUrlParam } from '../ui/url'
 import { ColorSelectWithLegend, MarkerLegendWithStoppedFilter } from './legends'
 
@@ -43,6 +46,7 @@ export const FilterBar = memo(function FilterBar({ model }: { model: SweepModel 
   const [refusal, setRefusal] = useState({ expression: '', reason: '' })
   const settled = useSettledText(expression, 800) // an expression is wrong while it is typed
   const error = refusal.expression === expression && settled === expression ? refusal.reason : ''
+  const [retries, setRetries] = useState(0)
   const [suggestions, setSuggestions] = useState<string[]>([])
   const [chosen, setChosen] = useState(0)
   const input = useRef<HTMLInputElement>(null)
@@ -64,13 +68,17 @@ export const FilterBar = memo(function FilterBar({ model }: { model: SweepModel 
     if (isRight(expression)) return setRefusal({ expression, reason: '' })
     const reason = await findMatchingTrials(model.sweep, expression).then(
       () => '',
-      (e: Error) => e.message.replace(/^(--where: )?(filter ".*?": )?/, ''),
+      (e: Error) => {
+        const isOutage = !(e instanceof RefusedError) || e.status === 503
+        if (isOutage) setTimeout(() => setRetries((n) => n + 1), 2000)
+        return e.message.replace(/^(--where: )?(filter ".*?": )?/, '')
+      },
     )
     if (isObsolete()) return
     setRefusal({ expression, reason })
     if (!reason) apply(text, expression)
   }
-  useThrottledRequest(checkOnServer, [model.data.revision], 0, 'all', text)
+  useThrottledRequest(checkOnServer, [model.data.revision, retries], 0, 'all', text)
   useEffect(() => {
     const focusOnSlash = (e: KeyboardEvent) => {
       if (e.key !== '/' || e.target instanceof HTMLInputElement || e.target instanceof HTMLTextAreaElement) return
@@ -104,6 +112,7 @@ export const FilterBar = memo(function FilterBar({ model }: { model: SweepModel 
   const { brushes, hasIgnoredBrushes, hidden, expression: fullExpression } = model.view.shown
   const lacksCommonStep = model.view.shown.filter.stopped === 'same' && !model.comparesAtCommonStep
   const needsSwath = isOffline() && (settled !== where || lacksCommonStep) && settled === expression
+  const advice = filterAdvice(model, where)
   const numeric = model.parameters.find((c) => !c.texts && Number.isFinite(c.values[0]))
   const example = numeric ? `${numeric.expr} > ${formatNumber(numeric.values[0]!)}` : 'state == "finished"'
   return (
@@ -183,6 +192,11 @@ export const FilterBar = memo(function FilterBar({ model }: { model: SweepModel 
         </button>
       )}
       {error && <ErrorMessage error={error} />}
+      {advice && (
+        <p class="advice quiet">
+          <TextWithCode text={advice} />
+        </p>
+      )}
       {needsSwath && <ErrorMessage error="swath has exited, and the page cannot apply this alone. Run `swath ui`." />}
       {hasIgnoredBrushes && (
         <p class="error" role="alert">

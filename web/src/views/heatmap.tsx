@@ -3,63 +3,21 @@
 
 import { useRef } from 'preact/hooks'
 import { type PlotArea, drawAxes } from '../draw/axes'
+import { type Bins, axisBinsOf } from '../draw/bins'
 import { colors, contrastingTextColor, cssColor, rampColorAt } from '../draw/colors'
 import { Figure } from '../draw/figure'
 import { type Pen } from '../draw/pen'
-import {
-  type Scale,
-  type ValueRange,
-  categoryScale,
-  chooseScale,
-  distinctValuesIfDiscrete,
-  valueRangeBetween,
-} from '../draw/scale'
+import { categoryScale } from '../draw/scale'
 import { colorRampOf } from '../draw/shade'
 import { characterWidth, drawTooltip, formatTooltipLine } from '../draw/text'
-import { type Column, columnTitle, shortCategoryLabels } from '../trials/column'
+import { columnTitle } from '../trials/column'
 import { setBrushes } from '../trials/hooks'
-import { memoize } from '../trials/memoize'
 import { type SweepModel } from '../trials/model'
 import { TrialKind } from '../trials/trials'
 import { memo } from '../ui/components'
 import { Select } from '../ui/controls'
 import { formatCount, formatNumber, uniformFormatter } from '../ui/format'
 import { useUrlParam } from '../ui/url'
-
-// Bins are the cells along one axis. A bin is a single value, or a range if the parameter has many values.
-interface Bins {
-  texts: string[]
-  binByRow: Int8Array // the bin of each trial; -1 for those without a value
-  range(i: number): ValueRange | null
-}
-
-const axisBinsOf = memoize((column: Column): Bins => {
-  const rows = column.values.length
-  const binByRow = new Int8Array(rows)
-  const values = distinctValuesIfDiscrete(column)
-  if (values) {
-    for (let r = 0; r < rows; r++) binByRow[r] = values.indexOf(column.values[r]!)
-    return {
-      texts: values.map((v) => shortCategoryLabels(column)?.[v] ?? formatNumber(v, 6)),
-      binByRow,
-      range: (i) => ({ low: values[i]!, high: values[i]! }),
-    }
-  }
-  const s: Scale = chooseScale(column)
-  const n = 12
-  const edge = (i: number) => s.value(i / n)
-  // The first bin of a logarithmic axis may have a baseline of 0.
-  const middle = (i: number) => (s.log && edge(i) <= 0 ? edge(i) : (edge(i) + edge(i + 1)) / 2)
-  for (let r = 0; r < rows; r++) {
-    const v = column.values[r]!
-    binByRow[r] = v - v === 0 ? Math.min(n - 1, Math.max(0, Math.floor(s.at(v) * n))) : -1
-  }
-  return {
-    texts: Array.from({ length: n }, (_, i) => shortCategoryLabels(column)?.[edge(i)] ?? formatNumber(middle(i), 2)),
-    binByRow,
-    range: (i) => valueRangeBetween(s, i / n, (i + 1) / n),
-  }
-})
 
 // drawDivergedCell fills a cell in which all trials diverged. A cell without a trial is empty.
 function drawDivergedCell(pen: Pen, x: number, y: number, w: number, h: number): void {
@@ -231,8 +189,8 @@ export const HeatMap = memo(function HeatMap({ model, wide }: { model: SweepMode
           px,
           py,
           [
-            formatTooltipLine(columnTitle(x), d.bx.texts[i]!),
-            formatTooltipLine(columnTitle(y), d.by.texts[j]!),
+            formatTooltipLine(columnTitle(x), d.bx.contents[i]!),
+            formatTooltipLine(columnTitle(y), d.by.contents[j]!),
             f.count
               ? `${formatCount(f.count, 'trial')}: best ${formatResult(f.best)}, mean ${formatResult(f.sum / f.weight)}`
               : f.diverged || f.running || f.partial

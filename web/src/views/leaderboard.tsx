@@ -34,7 +34,8 @@ export const Leaderboard = memo(function Leaderboard({ model }: { model: SweepMo
   const means = list.some((s) => s.count > 1)
   const hasGroups = list.some((s) => s.group !== list[0]!.group)
   const factor = best.factor ?? 1
-  const ci = list[0]?.standing?.ranking_ci || list[0]?.standing?.score.ci // the digits must tell the ranked means apart
+  // The digits must tell the ranked means apart.
+  const ci = list.map(({ standing }) => standing?.ranking_ci || standing?.score.ci).find(Boolean)
   const scores = list.map((entry) => (entry.mean ?? NaN) * factor)
   const places = ci ? decimalsOfMeans(scores, ci * factor) : null
   const formatResult = (entry: LeaderboardEntry, column: Column) => {

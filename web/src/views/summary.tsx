@@ -37,7 +37,6 @@ import { ImportanceChart } from './importance'
 import { OtherMetrics } from './othermetrics'
 import { PartWinnersTable } from './partstable'
 import { SearchProgress } from './progress'
-import { Scatter } from './scatter'
 import { AddSeedsButtons } from './seeds'
 import { ConfigurationYaml, ModelDownload } from './winner'
 
@@ -123,7 +122,7 @@ function SummaryCard({ model, sweep, conclusion, winners = [] }: SummaryProps) {
     return (
       <section>
         <h2>Best configurations</h2>
-        <p>The results for each value of the separate parameters are below.</p>
+        <p>The results are below, for {conclusion.parts.map((part) => part.label).join('; ')}.</p>
         {conclusion.own_notes?.map((note) => (
           <p key={note} class="quiet">
             <TextWithCode text={note} />
@@ -200,7 +199,6 @@ function DetailCards({ importances, ...p }: SummaryProps & { importances: Import
     <>
       <div class="answer cards">
         {conclusion.for && <SummaryCard {...p} />}
-        {conclusion.tradeoffs && <Scatter model={model} />}
         {configurations.length > 0 &&
           sweep.method !== 'grid' &&
           !conclusion.for &&

@@ -9,6 +9,7 @@ import { colorOfKind, drawTrialMarker, rowColorLookup } from '../draw/paint'
 import { type Pen } from '../draw/pen'
 import { type Scale, linearScale } from '../draw/scale'
 import { drawTooltip } from '../draw/text'
+import { meanConcurrency } from '../trials/concurrency'
 import { type SweepModel } from '../trials/model'
 import { sortedIndices } from '../trials/order'
 import { TrialKind } from '../trials/trials'
@@ -67,7 +68,7 @@ export const Timeline = memo(function Timeline({ model }: { model: SweepModel })
     const many = !found
     const { running, bars, workers, end } = found
       ? { ...found, running: new Float64Array(0) }
-      : { ...countConcurrentTrials(model, 500), bars: [], workers: [] }
+      : { ...meanConcurrency(model, 500), bars: [], workers: [] }
     const [unit, size] = timeUnitFor(end)
     const lanes = workers.reduce((n, w) => n + w.lanes, 0)
     const x = linearScale(0, end / size)
@@ -157,24 +158,3 @@ export const Timeline = memo(function Timeline({ model }: { model: SweepModel })
     />
   )
 })
-
-// countConcurrentTrials counts the trials that ran in each of binCount time intervals.
-function countConcurrentTrials(model: SweepModel, binCount: number): { running: Float64Array; end: number } {
-  const start = model.startTimes
-  const durations = model.column('duration_s').values
-  let [first, last] = [Infinity, 0]
-  for (const r of model.shown) {
-    if (!(start[r]! > 0)) continue
-    first = Math.min(first, start[r]!)
-    last = Math.max(last, start[r]! + 1e9 * (durations[r]! || 0))
-  }
-  const counts = new Float64Array(binCount + 1)
-  const binOf = (t: number) => Math.min(binCount - 1, Math.floor(((t - first) / (last - first)) * binCount))
-  for (const r of model.shown) {
-    if (!(start[r]! > 0)) continue
-    counts[binOf(start[r]!)]!++
-    counts[binOf(start[r]! + 1e9 * (durations[r]! || 0)) + 1]!--
-  }
-  for (let i = 1; i < binCount; i++) counts[i]! += counts[i - 1]!
-  return { running: counts.subarray(0, binCount), end: Math.max(1e-3, (last - first) / 1e9) }
-}

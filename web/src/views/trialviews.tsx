@@ -32,7 +32,7 @@ interface TrialViewsProps {
   onTagged: (() => void) | undefined // missing if the user may not change the trials
   canRerun?: boolean
   warnings?: ComponentChildren // shown above the summary
-  scatter?: boolean
+  showsTradeoffs?: boolean // the scatter plot is then a main result
   isBuiltIn?: boolean // whether a built-in trainer has saved the images
   summary?: ComponentChildren // shown beside the curves
   failures?: ComponentChildren // shown below the curves
@@ -47,7 +47,7 @@ const areAny = (): boolean => true
 
 // TrialViews has the filter and all views of the trials. The curves are beside the summary, so a long summary cannot
 // push them off the first screen.
-export function TrialViews({ model, textModel, scatter = true, isBuiltIn, ...p }: TrialViewsProps) {
+export function TrialViews({ model, textModel, showsTradeoffs = false, isBuiltIn, ...p }: TrialViewsProps) {
   const { hasResults, countsByKind, axisParameters, rows } = model
   const tunedAxes = axisParameters.filter((c) => c.role !== 'average').length
   const heat = model.isRankable && rows > 2 && (!model.budget || countsByKind[TrialKind.finished]! > 2) && tunedAxes > 1
@@ -62,6 +62,11 @@ export function TrialViews({ model, textModel, scatter = true, isBuiltIn, ...p }
         {model.singleValued ? <SearchProgress model={model} height={300} /> : hasCurves && <Curves model={model} />}
         {several && <Leaderboard model={textModel} />}
       </div>
+      {showsTradeoffs && (
+        <div class="answer cards">
+          <Scatter model={model} />
+        </div>
+      )}
       {p.failures}
       <div class="views alone first">
         {!isMultiSweep(model.sweep) && <SweepGallery model={textModel} showIf={isBuiltIn ? areGenerated : areAny} />}
@@ -70,8 +75,8 @@ export function TrialViews({ model, textModel, scatter = true, isBuiltIn, ...p }
       </div>
       {p.children}
       <div class={several ? 'views' : 'views alone'}>
-        {scatter && hasResults && rows > 2 && <Scatter model={model} wide={!heat} />}
-        {heat && <HeatMap model={model} wide={!scatter} />}
+        {!showsTradeoffs && hasResults && rows > 2 && <Scatter model={model} wide={!heat} />}
+        {heat && <HeatMap model={model} wide={showsTradeoffs} />}
         {hasResults && several && tunedAxes > 1 && <ParallelCoordinates model={model} />}
         {isBuiltIn && <SweepGallery model={textModel} showIf={areExplanations} />}
         {hasResults && rows > 2 && axisParameters.length > 1 && <SlicePlots model={model} />}
