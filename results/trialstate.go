@@ -121,6 +121,9 @@ func (c *compiler) withFinerStates(column node, with ast.Node) node {
 		if kind == kindStopped && usesShortForm {
 			return textValue(string(sweeps.ClassStopped))
 		}
-		return textValue(kind.shownState(r.state(), len(r.violatedConstraints()) > 0))
+		if shown := kind.shownState(r.state(), len(r.violatedConstraints()) > 0); slices.Contains(words, shown) {
+			return textValue(shown)
+		}
+		return column.eval(r) // "finished" still includes its finer states
 	}}
 }

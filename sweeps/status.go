@@ -1,6 +1,9 @@
 package sweeps
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // Submission is a sweep file with the settings that its submitter gives beside it.
 type Submission struct {
@@ -39,6 +42,7 @@ type Rerun struct {
 type SweepStatus struct {
 	*Sweep
 	Total   int64    // how many trials the sweep will have; -1 if not known
+	Planned int64    // how many it has if it runs to its end; 0 if that equals Total, and -1 if it is not known
 	Begun   int64    // how many running trials have a trainer that runs: the others are queued on their workers
 	Running []*Trial // some of the running trials, with summaries of their metrics so far
 	// AllWarnings has every warning about the sweep. Each output shows those of a level or higher; see [Level].
@@ -53,6 +57,9 @@ type SweepStatus struct {
 	MayBe ObjectiveCandidates
 	Disk  int64 // bytes that its artifacts and checkpoints take; 0 if nobody asked
 }
+
+// PlannedTotal returns how many trials the sweep has if it runs to its end, or -1. The Total of a cancelled sweep has only those that started.
+func (s *SweepStatus) PlannedTotal() int64 { return cmp.Or(s.Planned, s.Total) }
 
 // Progress is one message to a watcher of a sweep: the sweep as of now, and what happened
 // since the message before.

@@ -82,7 +82,7 @@ func EndedOfTotal(s *sweeps.SweepStatus) string {
 	if s.Total < 0 {
 		return fmt.Sprintf("%d", s.Counts.Ended())
 	}
-	return fmt.Sprintf("%d/%d", s.Counts.Ended(), s.Total)
+	return fmt.Sprintf("%d/%d", s.Counts.Ended(), max(s.Total, s.Planned))
 }
 
 // FineDuration formats a duration like [Duration], but one below a second has up to three digits: 351ms, 1.25ms.

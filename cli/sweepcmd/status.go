@@ -241,10 +241,8 @@ func (a *commands) printStatus(
 	if isOffline && st.Counts.Running > 0 { // the records may also lack the start of a trial
 		active = fmt.Sprint(st.Counts.Running, " in an unknown state")
 	}
-	planned := *st
-	planned.Total = spec.PlannedTrials(st)
 	printRow("trials", "%s ended: %d finished%s, %d failed%s, %d cancelled; %s, %d to retry",
-		console.EndedOfTotal(&planned), st.Counts.Finished, summary.DescribeFinerStates(sweeps.TrialFinished),
+		console.EndedOfTotal(st), st.Counts.Finished, summary.DescribeFinerStates(sweeps.TrialFinished),
 		st.Counts.Failed, summary.DescribeFinerStates(sweeps.TrialFailed), st.Counts.Cancelled, active, st.Counts.Retrying)
 	printRows("failed", failures)
 	if st.ReusedTrials > 0 {

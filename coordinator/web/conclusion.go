@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"net/http"
@@ -99,6 +100,7 @@ func standingsOfEachSweep(d *dataset, where string) (analysis.Standings, error) 
 	if err != nil {
 		return all, err
 	}
+	var bySweep [][]analysis.Standing
 	for position, part := range d.parts {
 		matches := map[int64]bool{}
 		for i, index := range indices {
@@ -111,12 +113,22 @@ func standingsOfEachSweep(d *dataset, where string) (analysis.Standings, error) 
 			return all, err
 		}
 		rows = slices.DeleteFunc(rows, func(r results.Row) bool { return !matches[r.Index] })
-		for _, s := range analysis.Conclude(part.file, rows).Standings().Leaders {
+		leaders := analysis.Conclude(part.file, rows).Standings().Leaders
+		for i := range leaders {
+			s := &leaders[i]
 			s.BestTrial += int64(position) * sweepIndexStride
 			s.Part = strings.TrimSuffix(part.sweep.Name+", "+s.Part, ", ")
-			all.Leaders = append(all.Leaders, s)
+		}
+		if len(leaders) > 0 {
+			bySweep = append(bySweep, leaders)
 		}
 	}
+	if goal := d.Objective.Goal; goal != "" { // the sweeps share it
+		slices.SortStableFunc(bySweep, func(a, b []analysis.Standing) int {
+			return cmp.Compare(goal.Cost(float64(a[0].Score.Value)), goal.Cost(float64(b[0].Score.Value)))
+		})
+	}
+	all.Leaders = append(all.Leaders, slices.Concat(bySweep...)...)
 	return all, nil
 }
 

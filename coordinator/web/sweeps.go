@@ -110,9 +110,7 @@ func describeWait(ctx context.Context, c *coordinator.Coordinator, st *sweeps.Sw
 // liveSummaryOf is summaryOf with what only the coordinator knows: the planned trials, why the sweep waits, and when it will end.
 func (s *Server) liveSummaryOf(ctx context.Context, c *coordinator.Coordinator, st *sweeps.SweepStatus) sweepSummary {
 	summary := summaryOf(st)
-	if planned := c.PlannedTrials(st.Sweep); planned != st.Total {
-		summary.PlannedTrials = planned
-	}
+	summary.PlannedTrials = st.Planned
 	summary.WaitReason = describeWait(ctx, c, st)
 	if s.opt.TimeLeft != nil && c.IsRunning() && len(st.Running) > 0 {
 		now := time.Now()

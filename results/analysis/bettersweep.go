@@ -43,7 +43,7 @@ func ParamsOf(list []ComparedSweep) (names []string) {
 	return slices.Compact(slices.Sorted(slices.Values(names)))
 }
 
-// PairTrials compares the objective between those trials of two sweeps that have the same parameters; nil if there are none. A parameter that is
+// PairTrials compares the objective between those feasible trials of two sweeps that have the same parameters; nil if there are none. A parameter that is
 // constant within each sweep is part of the change between them. group answers a question about the trials of both.
 func PairTrials(list []ComparedSweep, objective string, group func(results.Question) (sweeps.TrialGroups, error)) (*Pairs, error) {
 	var shared, seeds []string
@@ -64,7 +64,11 @@ func PairTrials(list []ComparedSweep, objective string, group func(results.Quest
 	for _, name := range slices.Concat(shared, seeds) {
 		by += ",params[" + strconv.Quote(name) + "]"
 	}
-	groups, err := group(results.Question{GroupBy: by, Agg: "mean(best[" + strconv.Quote(objective) + "])"})
+	q := results.Question{GroupBy: by, Agg: "mean(best[" + strconv.Quote(objective) + "])"}
+	if len(list[0].File.MetricConstraints)+len(list[1].File.MetricConstraints) > 0 {
+		q.Where = `violations == ""`
+	}
+	groups, err := group(q)
 	if errors.Is(err, sweeps.ErrInvalid) {
 		return nil, nil // too many groups to pair them
 	}
@@ -119,5 +123,7 @@ func BetterSweepSentences(list []*sweeps.SweepStatus, rankings []Ranking, pairs 
 	if pairs == nil {
 		return []string{lead}
 	}
-	return []string{lead, "On average, " + pairs.Sentence(names) + "."}
+	labeled := *pairs
+	labeled.Metric, labeled.Difference, labeled.CI = metric, factor*pairs.Difference, factor*pairs.CI
+	return []string{lead, "On average, " + labeled.Sentence(names) + "."}
 }

@@ -32,6 +32,8 @@ func WhyNotComparable(names []string, files []*spec.Spec) []string {
 
 func describeObjective(file *spec.Spec) string {
 	switch o := file.Objective; {
+	case len(file.ParetoObjectives()) > 1:
+		return "several"
 	case o.Name == "":
 		return "none"
 	case o.Goal == "":

@@ -203,6 +203,9 @@ func PairedDifference(metric string, names, shared, seeds []string, t sweeps.Tri
 		return nil
 	}
 	difference, _, half := results.MeanWithInterval(differences)
+	if half < 1e-9*math.Abs(difference) { // only errors of rounding
+		half = 0
+	}
 	return &Pairs{Metric: metric, Shared: shared, Count: len(differences), Difference: difference, CI: half}
 }
 

@@ -7,6 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"gonum.org/v1/gonum/stat"
+	"gonum.org/v1/gonum/stat/distuv"
+
 	"swath/internal/plural"
 	"swath/results"
 	"swath/sweeps"
@@ -107,7 +110,9 @@ func (c *Conclusion) estimateEffects(winner *Configuration) {
 		e.Sentence = c.effectSentence(&e)
 		switch {
 		case e.Sentence != "":
-		case e.differenceBound < meaningful, meaningful > 0 && !math.IsNaN(e.differenceBound) && c.isInertInLargeSweep(f.Name, list):
+		case meaningful == 0, math.IsNaN(e.differenceBound), f.lacksLevelOfLostTrial(tried):
+			c.UnclearParams = append(c.UnclearParams, f.Name)
+		case e.differenceBound < meaningful, c.isInertInLargeSweep(f.Name, list):
 			c.NoEffectParams = append(c.NoEffectParams, f.Name)
 		default:
 			c.UnclearParams = append(c.UnclearParams, f.Name)
@@ -122,11 +127,14 @@ func (c *Conclusion) estimateEffects(winner *Configuration) {
 }
 
 // smallestMeaningfulEffect returns half the standard deviation of the results of the better half of the compared configurations. A very bad
-// level of one parameter thus cannot hide the effect of another. It returns 0 if trials were stopped early, or more than 1% of the configurations
-// failed or diverged, because the survivors of good and bad levels are alike.
+// level of one parameter thus cannot hide the effect of another. It returns 0 if trials were stopped early, failed or diverged, because the
+// survivors of good and bad levels are alike. A large sweep may lose 1% of its configurations.
 func (c *Conclusion) smallestMeaningfulEffect(tried, compared []*Configuration) float64 {
-	hasLostTrials := 100*count(tried, func(s *Configuration) bool { return s.Failed+s.Diverged > 0 }) > len(tried)
-	if hasLostTrials || (c.StoppedEarly > 0 && !c.AllStoppedEarly) {
+	tolerated := 0
+	if len(tried) >= minLargeSweep {
+		tolerated = len(tried) / 100
+	}
+	if count(tried, (*Configuration).hasLostTrials) > tolerated || (c.StoppedEarly > 0 && !c.AllStoppedEarly) {
 		return 0
 	}
 	var values []float64
@@ -144,22 +152,44 @@ func (c *Conclusion) betterHalf(list []*Configuration) []*Configuration {
 	return bestFirst[:(len(bestFirst)+1)/2]
 }
 
-// isInertInLargeSweep reports whether the levels of a parameter do not differ among the better half of a large sweep either. With many levels,
+// minLargeSweep is the number of configurations from which a sweep is large.
+const minLargeSweep = 1000
+
+// isInertInLargeSweep reports whether an analysis of variance finds no effect among the better half of a large sweep. With many levels,
 // the largest difference that chance gives may exceed a meaningful effect even after thousands of trials.
 func (c *Conclusion) isInertInLargeSweep(name string, list []*Configuration) bool {
-	const minConfigurations = 1000
-	if len(list) < minConfigurations {
+	if len(list) < minLargeSweep {
 		return false
 	}
-	f := c.newFactor(name, c.betterHalf(list), false)
-	for a := range f.Labels {
-		for b := range a {
-			if min(len(f.levels[a]), len(f.levels[b])) < minPerLevel || f.Difference(a, b).isSignificant(PairCount(len(f.Labels))) {
-				return false
-			}
+	levels := c.newFactor(name, c.betterHalf(list), false).levels
+	var all []float64
+	within := 0.0
+	for _, level := range levels {
+		if len(level) < minPerLevel {
+			return false
 		}
+		from := len(all)
+		for _, s := range level {
+			all = append(all, float64(s.Mean))
+		}
+		within += stat.Variance(all[from:], nil) * float64(len(level)-1)
 	}
-	return len(f.Labels) > 1
+	if len(levels) < 2 {
+		return false
+	}
+	test := distuv.F{D1: float64(len(levels) - 1), D2: float64(len(all) - len(levels))}
+	fStatistic := (stat.Variance(all, nil)*float64(len(all)-1) - within) / test.D1 / (within / test.D2)
+	return isFinite(fStatistic) && test.Survival(max(fStatistic, 0)) > significanceLevel
+}
+
+func (s *Configuration) hasLostTrials() bool { return s.Failed+s.Diverged > 0 }
+
+// lacksLevelOfLostTrial reports whether a value of the parameter has only trials that failed or diverged, which is an effect.
+func (f *Factor) lacksLevelOfLostTrial(tried []*Configuration) bool {
+	return slices.ContainsFunc(tried, func(s *Configuration) bool {
+		v, _ := s.Params.Get(f.Name)
+		return s.hasLostTrials() && f.Level(v) < 0
+	})
 }
 
 // IsFullFactorial reports whether the results come from a grid of several parameters in which all values of a parameter have equally many

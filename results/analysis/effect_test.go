@@ -127,10 +127,12 @@ func TestThousandsOfTrialsShowThatAParameterIsInert(t *testing.T) {
 		rows    []results.Row
 		isInert bool
 	}{
-		"2,000 trials":     {search(2000, flat), true},
-		"5,000 trials":     {search(5000, flat), true},
-		"100 trials":       {search(100, flat), false},
-		"an effect hidden": {search(5000, hiddenByBadTrials), false},
+		"2,000 trials":              {search(2000, flat), true},
+		"5,000 trials":              {search(5000, flat), true},
+		"a small effect":            {search(1500, func(a float64, level int64) float64 { return min(hiddenByBadTrials(a, level), 0.005) }), false},
+		"a value that always fails": {append(search(2000, flat), results.Row{Index: 9999, State: sweeps.TrialFailed, Class: sweeps.ClassExit, Params: sweeps.Params{"a": 0.5, "b": "z"}}), false},
+		"100 trials":                {search(100, flat), false},
+		"an effect hidden":          {search(5000, hiddenByBadTrials), false},
 	} {
 		if found := conclusionOf(t, "method: random\n", c.rows); slices.Contains(found.NoEffectParams, "b") != c.isInert {
 			t.Errorf("%s: %q", name, found.EffectSentences())

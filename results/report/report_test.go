@@ -314,7 +314,7 @@ func TestReportOfAnyState(t *testing.T) {
 
 func TestReportBeginsWithWhatItLeavesOut(t *testing.T) {
 	const file = "program: t.py\nmethod: grid\nmetric: {name: loss}\ntime_limit: 1h\nparameters: {x: {values: [1, 2, 3]}}"
-	cancel := func(s *report.Sweep) { s.State, s.Closed, s.Total = sweeps.SweepCancelled, true, 2 }
+	cancel := func(s *report.Sweep) { s.State, s.Closed, s.Total, s.Planned = sweeps.SweepCancelled, true, 2, 3 }
 	for want, change := range map[string]func(*report.Sweep){
 		"The sweep was cancelled after 2 of 3 trials.":                  cancel,
 		"The sweep was stopped at its time limit, after 2 of 3 trials.": func(s *report.Sweep) { cancel(s); s.RunTime = time.Hour },

@@ -19,7 +19,7 @@ func (s *Sweep) scope() (list []string) {
 	if s.State == sweeps.SweepFinished {
 		return list
 	}
-	total := spec.PlannedTrials(s.SweepStatus)
+	total := s.PlannedTotal()
 	completed := s.Counts.Finished + s.Counts.Failed
 	progress := pluralize(completed, "trial")
 	if total >= 0 {

@@ -338,16 +338,3 @@ func scaleByRatio(total, part, whole int64) int64 {
 	q, _ := bits.Div64(hi, lo, uint64(whole))
 	return int64(min(q, math.MaxInt64))
 }
-
-// PlannedTrials returns how many trials a sweep has if it runs to its end, or -1 if that is unknown. The total of a cancelled sweep has only those that started.
-func PlannedTrials(st *sweeps.SweepStatus) int64 {
-	if !st.Closed || st.State == sweeps.SweepFinished || st.TargetReached {
-		return st.Total
-	}
-	if _, plan, err := ReadSweep(st.Sweep); err == nil {
-		if count := plan.Count(); count.Bounded && count.Exact {
-			return max(count.Trials, st.Total)
-		}
-	}
-	return -1
-}

@@ -17,7 +17,7 @@ func TestFiltersAndStatusHaveTheStatesOfTheTable(t *testing.T) {
 	swath("status s").Want(t, 0).WantStdout(t, "4 finished (1 diverged, 1 with no result, 1 infeasible), 1 failed")
 	for where, want := range map[string]string{
 		`state=="diverged"`: "2", `state=="no\x20result"`: "3", `"infeasible"==state`: "4", `state=="stopped"`: "",
-		`state=="finished"`: "1 2 3 4", `state!="diverged"`: "1 3 4 5", `(state)in["failed","diverged"]`: "2 5",
+		`state=="finished"`: "1 2 3 4", `state!="diverged"`: "1 3 4 5", `(state)in["failed","diverged"]`: "2 5", `(state)in["finished","stopped"]`: "1 2 3 4",
 	} {
 		o := swath("results s --format csv --columns x --sort x --where "+where).Want(t, 0)
 		if got := strings.Join(strings.Fields(strings.TrimPrefix(o.Out, "x")), " "); got != want || strings.Contains(o.Err, "no trial has the state") {

@@ -470,3 +470,9 @@ test('a filter on a scaled metric says what to type', () => {
   assert.equal(filterAdvice(model, 'best.score * 100 > 90'), '')
   assert.equal(filterAdvice(model, 'index > 90'), '')
 })
+
+test('a filter on a word that is no state lists the states', () => {
+  const model = modelOf(dataOf('maximize', [0.9], { state: { of: 'trial', values: [0] } }))
+  assert.match(filterAdvice(model, 'state == "on the front"'), /stopped, diverged/)
+  assert.equal(filterAdvice(model, 'state == "stopped early"'), '')
+})

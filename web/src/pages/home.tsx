@@ -66,14 +66,18 @@ export function HomePage() {
         {home.sweeps.length === 0 ? (
           <p class="empty">
             No sweeps yet.{' '}
-            {home.running && userMaySubmit() ? (
+            {userMaySubmit() && (
               <>
-                <Link to="/new">Submit a sweep here</Link>, or run
+                {home.running ? (
+                  <>
+                    <Link to="/new">Submit a sweep here</Link>, or run
+                  </>
+                ) : (
+                  'Run'
+                )}{' '}
+                <code>swath {home.running ? 'submit' : 'run'} @quickstart</code> in a terminal.
               </>
-            ) : (
-              'Run'
-            )}{' '}
-            <code>swath {home.running ? 'submit' : 'run'} @quickstart</code> in a terminal.
+            )}
           </p>
         ) : (
           <SweepList

@@ -101,6 +101,9 @@ function SweepWinners({ trials, sweeps, alive }: { trials: Trials; sweeps: Sweep
                   <Link to={`/sweep/${encodeURIComponent(s.name)}`}>{s.name}</Link>
                 </td>
                 <td class="winner" data-label={heading}>
+                  {winnersOf(s).length === 0 && (
+                    <span class="quiet">{winners[s.id]?.length ? 'no feasible trial' : 'no winner'}</span>
+                  )}
                   {winnersOf(s).map((w) => (
                     <div key={w.best_trial}>
                       <b>{formatScore(s, w)}</b>{' '}

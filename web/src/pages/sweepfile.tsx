@@ -16,14 +16,15 @@ export function SweepFileEditor({ sweep, onSaved }: { sweep: SweepDetails; onSav
   const [text, setText] = useState<string | null>(null) // while it is edited
   // The version of the file that text is based on, so that another user's edit is not overwritten.
   const [edition, setEdition] = useState(0)
-  const [editResult, setEditResult] = useState<EditResult | null>(null)
+  const [preview, setEditResult] = useState<EditResult | null>(null)
   const [error, setError] = useState('')
   const hasConflict = sweep.edition > edition
-  const edit = (preview: boolean) =>
+  const editResult = hasConflict ? null : preview // it describes the previous version
+  const edit = (isPreview: boolean) =>
     postAndDispatchChanged<EditResult>(`${sweepApiPath(sweep.id)}/edit`, {
       source: text,
       version: edition,
-      preview,
+      preview: isPreview,
     }).then((e) => {
       setEditResult(e)
       setError('')
@@ -77,7 +78,7 @@ export function SweepFileEditor({ sweep, onSaved }: { sweep: SweepDetails; onSav
             <div aria-live="polite">
               {hasConflict ? (
                 <div class="conflict">
-                  <ErrorMessage error="The file was edited while you were typing. Your text is above, and this is the new version:" />
+                  <ErrorMessage error="The file was edited while you were typing. Your text is kept, and this is the new version:" />
                   <pre>{sweep.source}</pre>
                   <button onClick={() => setEdition(sweep.edition)}>Continue with my text</button>{' '}
                   <span class="quiet">Applying it replaces this version, so copy what should stay.</span>
@@ -114,7 +115,7 @@ export function SweepFileEditor({ sweep, onSaved }: { sweep: SweepDetails; onSav
                 <button onClick={() => setText(null)}>{text === sweep.source ? 'Close' : 'Discard changes'}</button>
                 <button
                   class="main"
-                  disabled={hasConflict || !editResult || editResult.mistakes.length > 0 || text === sweep.source}
+                  disabled={!editResult || editResult.mistakes.length > 0 || text === sweep.source}
                   onClick={() => void save()}
                 >
                   Apply changes

@@ -55,7 +55,7 @@ export function TrialHistory({ details }: { details: TrialDetails }) {
 function describeAttempt(attempt: Attempt, details: TrialDetails): string | undefined {
   if (!attempt.ended) return 'running'
   const hasFinishedTrial = attempt === details.attempts[0] && details.trial?.state === 'finished'
-  return hasFinishedTrial ? details.state : attempt.message || attempt.class
+  return hasFinishedTrial ? details.state : attempt.message || (attempt.class === 'ok' ? 'exit code 0' : attempt.class)
 }
 
 // withoutRepetitions drops the lines of a trial's explanation that the page shows elsewhere: its attempts, and its

@@ -2,16 +2,20 @@
 
 import { type SweepModel } from './model'
 
-// meanConcurrency returns the mean number of running trials in each of binCount time intervals, and their length
+// The coordinator notes an end when it hears of it, so consecutive trials of a slot may seem to overlap for a moment.
+const minBinSeconds = 3
+
+// meanConcurrency returns the mean number of running trials in each of at most maxBins time intervals, and their length
 // together in seconds. A trial counts with the share of an interval in which it ran, because many short ones may follow
 // each other in one slot.
-export function meanConcurrency(model: SweepModel, binCount: number): { running: Float64Array; end: number } {
+export function meanConcurrency(model: SweepModel, maxBins: number): { running: Float64Array; end: number } {
   const start = model.startTimes
   const durations = model.column('duration_s').values
   const rows = model.shown.filter((r) => start[r]! > 0)
   const first = rows.reduce((least, r) => Math.min(least, start[r]!), Infinity)
   const startOf = (row: number) => (start[row]! - first) / 1e9
   const end = rows.reduce((most, r) => Math.max(most, startOf(r) + (durations[r] || 0)), 1e-3)
+  const binCount = Math.max(2, Math.min(maxBins, Math.floor(end / minBinSeconds)))
   const changes = new Float64Array(binCount + 2)
   const addFrom = (seconds: number, trials: number) => {
     const at = (seconds / end) * binCount

@@ -1,20 +1,25 @@
 // What to type for something that the table shows differently from how a filter spells it.
 
-import { filterForTrials } from './filter'
 import { type SweepModel } from './model'
 
-const maxListed = 50
+const states = [
+  'pending',
+  'waiting',
+  'running',
+  'finished',
+  'stopped',
+  'diverged',
+  'no result',
+  'infeasible',
+  'failed',
+  'cancelled',
+]
 
 export function filterAdvice(model: SweepModel, where: string): string {
-  const rowsWith = (passes: (row: number) => boolean) => {
-    const trials = Array.from(model.kinds.keys()).filter(passes)
-    const listed = trials.slice(0, maxListed).map((row) => model.trialNumber(row))
-    return listed.length > 0 ? `For these trials, type \`${filterForTrials(model.sweep, listed)}\`.` : ''
-  }
-  const state = /\bstate\b[^&|]*"(baseline|on the front|stopped at)/.exec(where)?.[1]
-  if (state === 'stopped at') return 'For the trials that were stopped early, type `state == "stopped"`.'
-  if (state === 'baseline') return rowsWith((row) => model.isBaseline(row))
-  if (state) return rowsWith((row) => model.multiObjective && model.highlightRanks[row] === 0)
+  const state = /(?:^|[\s(])state\s*[=!]=\s*"([^"]*)"/.exec(where)?.[1]
+  const isColumnOfTrials = model.columns.some((c) => c.of === 'trial' && c.expr === 'state')
+  if (state && isColumnOfTrials && !states.includes(state.replace(/ early$/, '')))
+    return `The states in a filter are ${states.join(', ')}. Select other trials by number, as in \`index in [3, 5]\`.`
   const words = where.split(/[\s()<>=!&|,+*]+/)
   const scaled = model.columns.find((c) => (c.factor ?? 1) !== 1 && words.includes(c.expr ?? ' '))
   if (!scaled || where.includes(`* ${scaled.factor}`)) return ''

@@ -4,13 +4,25 @@ import { type Effect } from '../api/results'
 import { linearScale } from '../draw/scale'
 import { labelOf } from '../trials/labels'
 import { type SweepModel } from '../trials/model'
+import { NameValueList } from '../ui/components'
 import { decimalsOfMargin, elideCommonAffixes, formatNumber } from '../ui/format'
 
 // EffectCard shows what a parameter does.
-export function EffectCard({ model, effect: e, name }: { model: SweepModel; effect: Effect; name: string }) {
+export function EffectCard({
+  model,
+  effect: e,
+  name,
+  part,
+}: {
+  model: SweepModel
+  effect: Effect
+  name: string
+  part: string | undefined
+}) {
   return (
     <section>
       <h2>{e.sentence.startsWith(e.parameter) ? e.sentence.replace(e.parameter, name) : e.sentence}</h2>
+      {part && !e.sentence.includes(part) && <p class="quiet">For {part}.</p>}
       {e.step ? (
         <p class="quiet">This measures early progress, not the final result.</p>
       ) : (
@@ -26,18 +38,29 @@ export function EffectCard({ model, effect: e, name }: { model: SweepModel; effe
   )
 }
 
+const maxCategories = 8 // more do not fit side by side, so they are listed
+
 // EffectChart has the mean for each value of a parameter. If parameters interact, the mean misleads, so it has the best
 // configuration of each value. A line joins the values only if they have an order.
 function EffectChart({ effect, ordered }: { effect: Effect; ordered: boolean }) {
+  const format = (mean: number) => (effect.ci === null ? formatNumber(mean) : mean.toFixed(decimalsOfMargin(effect.ci)))
   const levels = effect.levels
     .map((l) => ({ ...l, mean: effect.interacts ? l.best : l.mean }))
     .filter((l) => l.mean !== null)
+  if (!ordered && levels.length > maxCategories)
+    return (
+      <div class="scroll front" role="region" aria-label={effect.parameter} tabIndex={0}>
+        <NameValueList
+          untruncated
+          list={levels.sort((a, b) => b.mean! - a.mean!).map((l) => [l.label, format(l.mean!)])}
+        />
+      </div>
+    )
   const labels = elideCommonAffixes(levels.map((l) => l.label))
   const means = levels.map((l) => l.mean!)
   const y = linearScale(Math.min(...means), Math.max(...means))
   const x = (i: number) => (100 * (i + 0.5)) / levels.length
   const heightPercent = (v: number) => 28 + 60 * y.at(v) // per cent of the height
-  const format = (mean: number) => (effect.ci === null ? formatNumber(mean) : mean.toFixed(decimalsOfMargin(effect.ci)))
   return (
     <div class="levels">
       {ordered && (

@@ -63,7 +63,9 @@ function drawParetoFronts(pen: Pen, model: SweepModel, area: PlotArea, x: Column
   const fronts = model.leaders.filter((s) => s.front)
   pen.strokeStyle = colors.accent
   pen.lineWidth = 1.5
-  for (const part of new Set(fronts.map((s) => s.part))) {
+  const parts = [...new Set(fronts.map((s) => s.part))]
+  for (const [i, part] of parts.entries()) {
+    const corners: [number, number][] = []
     let least = Infinity
     let before = NaN // the height of the previous one
     pen.beginPath()
@@ -75,8 +77,16 @@ function drawParetoFronts(pen: Pen, model: SweepModel, area: PlotArea, x: Column
       const [across, up] = [area.x + area.w * xScale.at(mean(x, s)), area.y + area.h * (1 - yScale.at(mean(y, s)))]
       if (before === before) pen.lineTo(across, before)
       pen.lineTo(across, (before = up))
+      corners.push([across, up])
     }
     pen.stroke()
+    // Fronts often cross, so each has its name at another corner.
+    const corner = corners[Math.floor(((i + 0.5) / parts.length) * corners.length)]
+    if (!part || !corner) continue
+    pen.fillStyle = colors.ink
+    pen.textAlign = corner[0] > area.x + area.w / 2 ? 'right' : 'left'
+    pen.textBaseline = corner[1] > area.y + area.h / 2 ? 'bottom' : 'top'
+    pen.fillText(` ${part} `, ...corner)
   }
 }
 

@@ -188,7 +188,13 @@ function DetailCards({ importances, ...p }: SummaryProps & { importances: Import
   const effects = configurations.length > 0 || conclusion.tradeoffs ? conclusion.effects.filter((e) => e.sentence) : []
   const short = shortestUniqueNames(conclusion.names)
   const renderCard = (e: Effect) => (
-    <EffectCard key={e.parameter} model={model} effect={e} name={short.get(e.parameter) ?? e.parameter} />
+    <EffectCard
+      key={e.parameter}
+      model={model}
+      effect={e}
+      name={short.get(e.parameter) ?? e.parameter}
+      part={conclusion.label}
+    />
   )
   // The importances have a test of their own, which may prove an effect that no pair of values shows.
   const isProven = (name: string) => importances?.parameters.some((p) => p.parameter === name && p.low > 0)
