@@ -40,6 +40,18 @@ func ConstraintMismatchNote(files ...*spec.Spec) string {
 // breaksColumn is the column that names the constraints that a trial violates. Sweeps without constraints do not show it.
 const breaksColumn = "breaks"
 
+// FeasibleFilter returns a filter for the trials that violate no constraint. It avoids a name that a sweep file uses itself.
+func FeasibleFilter(files ...*spec.Spec) string {
+	usesName := func(file *spec.Spec) bool {
+		isParam := file.Space != nil && slices.ContainsFunc(file.Space.Parameters(), func(p spec.ParameterInfo) bool { return p.Name == violationsColumn })
+		return isParam || file.NamesMetric(violationsColumn)
+	}
+	if slices.ContainsFunc(files, usesName) {
+		return breaksColumn + ` == ""`
+	}
+	return violationsColumn + ` == ""`
+}
+
 // violationsColumn is the heading of that column in tables, and an alias of its name.
 const violationsColumn = "violations"
 

@@ -276,7 +276,7 @@ func (a *commands) aggregateLatestTrials(ctx context.Context, cl *home.Client, s
 	name, constants := set.Sweeps[i].Name, set.Files[i].ChangedConstants
 	q := results.Question{GroupBy: "sweep", Agg: agg, Where: "sweep == " + strconv.Quote(name)}
 	if len(set.Files[i].MetricConstraints) > 0 {
-		q.Where += ` && violations == ""`
+		q.Where += " && " + results.FeasibleFilter(set.Files...)
 	}
 	for _, constant := range constants.Names {
 		q.GroupBy += ",params[" + strconv.Quote(constant) + "]"

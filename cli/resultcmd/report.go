@@ -82,6 +82,9 @@ func (a *commands) writeReport(ctx context.Context, names []string, opt reportOp
 		if err != nil {
 			return err
 		}
+		if slices.ContainsFunc(list, func(other report.Sweep) bool { return other.ID == s.ID }) {
+			continue
+		}
 		claimed := s.File
 		if opt.claims != "" {
 			if claimed, err = a.readClaimsFile(opt.claims, &s); err != nil {
@@ -100,7 +103,7 @@ func (a *commands) writeReport(ctx context.Context, names []string, opt reportOp
 		set.Sweeps, set.Files = append(set.Sweeps, s.SweepStatus), append(set.Files, s.File)
 	}
 	var pairs *analysis.Pairs
-	if len(list) == 2 && list[0].ID != list[1].ID && opt.where == "" {
+	if len(list) == 2 && opt.where == "" {
 		if _, pairs, err = pairTrials(ctx, cl, &set); err != nil {
 			return err
 		}

@@ -66,7 +66,7 @@ func PairTrials(list []ComparedSweep, objective string, group func(results.Quest
 	}
 	q := results.Question{GroupBy: by, Agg: "mean(best[" + strconv.Quote(objective) + "])"}
 	if len(list[0].File.MetricConstraints)+len(list[1].File.MetricConstraints) > 0 {
-		q.Where = `violations == ""`
+		q.Where = results.FeasibleFilter(list[0].File, list[1].File)
 	}
 	groups, err := group(q)
 	if errors.Is(err, sweeps.ErrInvalid) {
@@ -75,7 +75,11 @@ func PairTrials(list []ComparedSweep, objective string, group func(results.Quest
 	if err != nil {
 		return nil, err
 	}
-	return PairedDifference(objective, []string{list[0].Name, list[1].Name}, shared, seeds, groups), nil
+	pairs := PairedDifference(objective, []string{list[0].Name, list[1].Name}, shared, seeds, groups)
+	if pairs != nil {
+		pairs.hasOnlyFeasible = q.Where != ""
+	}
+	return pairs, nil
 }
 
 // BetterSweepSentences say which sweep has the best winner, and how their pairs of trials differ; pairs may be nil. There are none unless the sweeps are

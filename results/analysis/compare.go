@@ -155,6 +155,8 @@ type Pairs struct {
 	// Difference is the mean over the pairs: the second sweep's value minus the first's. CI is half of its 95 %
 	// confidence interval, and NaN for a single pair.
 	Difference, CI float64
+
+	hasOnlyFeasible bool // trials that violate a constraint are left out
 }
 
 // PairedDifference pairs the trials of two sweeps that agree in the shared parameters. t has the mean of the metric, grouped by sweep, the shared
@@ -217,6 +219,9 @@ func (p *Pairs) Sentence(names []string) string {
 	}
 	by := results.FormatNumber(math.Abs(p.Difference))
 	same := strings.Join(p.Shared, ", ")
+	if p.hasOnlyFeasible {
+		same += " (without infeasible trials)"
+	}
 	trials := strconv.Itoa(p.Count) + " pairs of trials with the same " + same
 	switch {
 	case p.Difference == 0 && p.CI == 0:

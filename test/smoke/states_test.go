@@ -48,3 +48,15 @@ func TestAReportOfSeveralSweepsSaysWhichIsBetter(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyFeasibleTrialsArePaired(t *testing.T) {
+	t.Parallel()
+	write, swath := inProject(t)
+	write("t.sh", "echo loss=$((20 - $1 * $2)) violations=$1")
+	for name, y := range map[string]string{"a": "1", "b": "2"} {
+		write("s.yaml", "name: "+name+"\nmethod: grid\nmetric: {name: loss}\nmetric_constraints: [violations < 2]\ncommand: [sh, DIR/t.sh, '${x}', '${y}']\n"+
+			"parameters: {x: {values: [1, 5]}, y: {value: "+y+"}}\n")
+		swath("run FILE --http off").Want(t, 0)
+	}
+	swath("compare a b").Want(t, 0).WantStderr(t, "loss of b is 1 lower than that of a in one pair")
+}

@@ -30,6 +30,7 @@ export function EffectCard({
       )}
       <EffectChart
         effect={e}
+        maximize={model.maximize}
         ordered={model.parameters.some(
           (p) => (p.label === e.parameter || labelOf(p.label) === e.parameter) && !p.texts,
         )}
@@ -42,20 +43,15 @@ const maxCategories = 8 // more do not fit side by side, so they are listed
 
 // EffectChart has the mean for each value of a parameter. If parameters interact, the mean misleads, so it has the best
 // configuration of each value. A line joins the values only if they have an order.
-function EffectChart({ effect, ordered }: { effect: Effect; ordered: boolean }) {
+function EffectChart({ effect, ordered, maximize }: { effect: Effect; ordered: boolean; maximize: boolean }) {
   const format = (mean: number) => (effect.ci === null ? formatNumber(mean) : mean.toFixed(decimalsOfMargin(effect.ci)))
   const levels = effect.levels
     .map((l) => ({ ...l, mean: effect.interacts ? l.best : l.mean }))
     .filter((l) => l.mean !== null)
-  if (!ordered && levels.length > maxCategories)
-    return (
-      <div class="scroll front" role="region" aria-label={effect.parameter} tabIndex={0}>
-        <NameValueList
-          untruncated
-          list={levels.sort((a, b) => b.mean! - a.mean!).map((l) => [l.label, format(l.mean!)])}
-        />
-      </div>
-    )
+  if (!ordered && levels.length > maxCategories) {
+    const bestFirst = levels.sort((a, b) => (maximize ? -1 : 1) * (a.mean! - b.mean!))
+    return <NameValueList untruncated list={bestFirst.map((l) => [l.label, format(l.mean!)])} />
+  }
   const labels = elideCommonAffixes(levels.map((l) => l.label))
   const means = levels.map((l) => l.mean!)
   const y = linearScale(Math.min(...means), Math.max(...means))

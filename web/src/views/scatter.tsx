@@ -61,11 +61,11 @@ function drawParetoFronts(pen: Pen, model: SweepModel, area: PlotArea, x: Column
   const mean = (column: Column, s: Standing) => s.goals?.[column.label] ?? NaN
   const cost = (column: Column, s: Standing) => (column.goal === 'maximize' ? -mean(column, s) : mean(column, s))
   const fronts = model.leaders.filter((s) => s.front)
-  pen.strokeStyle = colors.accent
   pen.lineWidth = 1.5
   const parts = [...new Set(fronts.map((s) => s.part))]
   for (const [i, part] of parts.entries()) {
     const corners: [number, number][] = []
+    pen.strokeStyle = pen.fillStyle = part ? colors.series[i % colors.series.length]! : colors.accent
     let least = Infinity
     let before = NaN // the height of the previous one
     pen.beginPath()
@@ -83,7 +83,6 @@ function drawParetoFronts(pen: Pen, model: SweepModel, area: PlotArea, x: Column
     // Fronts often cross, so each has its name at another corner.
     const corner = corners[Math.floor(((i + 0.5) / parts.length) * corners.length)]
     if (!part || !corner) continue
-    pen.fillStyle = colors.ink
     pen.textAlign = corner[0] > area.x + area.w / 2 ? 'right' : 'left'
     pen.textBaseline = corner[1] > area.y + area.h / 2 ? 'bottom' : 'top'
     pen.fillText(` ${part} `, ...corner)
@@ -113,6 +112,9 @@ export const Scatter = memo(function Scatter({ model, wide = false }: { model: S
 
   // Each sweep has its own front.
   const tradeOff = x !== y && x.goal !== undefined && y.goal !== undefined && !isMultiSweep(model.sweep)
+  const frontNote = model.leaders.some((s) => s.part)
+    ? ' Each line is the Pareto front of the name in its color.'
+    : ' The line is the Pareto front.'
   // Over the index, the figure shows how the search went.
   const showsBestSoFar = x.name === 'index' && y === model.best && model.isRankable && !isMultiSweep(model.sweep)
   const paint = (pen: Pen, width: number, height: number) => {
@@ -222,7 +224,7 @@ export const Scatter = memo(function Scatter({ model, wide = false }: { model: S
         (model.shownCount > maxDots
           ? `All ${formatWithCommas(model.shownCount)} trials are drawn. Denser areas have stronger colors.`
           : 'Drag over dots to filter.') +
-        (showsBestSoFar ? ' The line is the best result so far.' : tradeOff ? ' The line is the Pareto front.' : '') +
+        (showsBestSoFar ? ' The line is the best result so far.' : tradeOff ? frontNote : '') +
         (without > 0 ? ` Not shown: ${formatCount(without, 'trial')} without both values.` : '')
       }
     />
