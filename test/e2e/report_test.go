@@ -15,10 +15,12 @@ func TestReport(t *testing.T) {
 	t.Parallel()
 	home, dir := t.TempDir(), t.TempDir()
 	file := harness.WriteFakeSweep(t, "rates", "method: grid\nrepeat: 2\nparameters: {lr: {values: [0.1, 1.0]}, steps: {value: 4}}")
-	harness.RunInProcess(t, "run", file, "--home", home, "--name", "rates", "--slots", "2").Want(t, 0)
+	for _, name := range []string{"Rates", "rates"} { // some file systems ignore the case in the names of their figures
+		harness.RunInProcess(t, "run", file, "--home", home, "--name", name, "--slots", "2").Want(t, 0)
+	}
 	page, text := filepath.Join(dir, "r.html"), filepath.Join(dir, "my report.md")
 	harness.RunInProcess(t, "report", "rates", "-o", page, "--home", home).Want(t, 0).WantStderr(t, page+": the report")
-	harness.RunInProcess(t, "report", "rates", "rates", "-o", text, "--home", home).Want(t, 0).WantStderr(t, text+": the report")
+	harness.RunInProcess(t, "report", "rates", "Rates", "-o", text, "--home", home).Want(t, 0).WantStderr(t, text+": the report")
 	b, err := os.ReadFile(page)
 	if err != nil || !strings.Contains(string(b), "The best configuration is lr=") {
 		t.Errorf("the page does not tell the best: %v\n%.2000s", err, b)
@@ -26,7 +28,7 @@ func TestReport(t *testing.T) {
 	if b, err = os.ReadFile(text); err != nil || !strings.Contains(string(b), "](my%20report-figures/rates-curves.svg)") {
 		t.Errorf("the Markdown does not show the curves: %v\n%s", err, b)
 	}
-	if _, err := os.Stat(filepath.Join(dir, "my report-figures", "rates-curves-2.svg")); err != nil {
+	if _, err := os.Stat(filepath.Join(dir, "my report-figures", "Rates-curves-2.svg")); err != nil {
 		t.Error(err)
 	}
 	harness.RunInProcess(t, "report", "rates", "--home", home).Want(t, 2).WantStderr(t, "-o report.html")
