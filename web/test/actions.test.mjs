@@ -304,12 +304,10 @@ describe('every control has its effect, and the coordinator keeps serving', { co
     runSwath(['pause', 'probe', ...home]) // a new state makes the page load the edited sweep
     await page.getByText('a = 2').waitFor()
     const source = `${probe}priority: 7\n`
-    const preview = page.waitForResponse(
-      (r) => r.url().endsWith('/edit') && r.request().postDataJSON().source === source,
-    )
     await page.getByRole('textbox', { name: 'Sweep file' }).fill(source)
-    assert.equal((await preview).status(), 409)
-    await page.locator('.edit').getByRole('alert').waitFor()
+    await page.locator('.conflict').getByRole('alert').waitFor()
+    assert.ok(await page.getByRole('button', { name: 'Apply changes' }).isDisabled())
+    assert.equal((await page.request.post(`${path}/edit`, { data: { source, version: 1 } })).status(), 409)
   })
 
   test('settling the winner', async (t) => {
