@@ -31,7 +31,7 @@ func TestAHardCodedOutputPath(t *testing.T) {
 
 			warned := laptop.ok("swath run sweep.yaml --slots 2 --name shared").WantStderr(t, "checkpoints/net/model.json")
 			line := regexp.MustCompile(`outputs: \[.*\]`).FindString(harness.JoinWrappedLines(warned.Err))
-			laptop.ok("swath results shared").WantStderr(t, line)
+			laptop.ok("swath results shared").WantStderr(t, "overwrite checkpoints/net/model.json", "swath status shared")
 			// The pruner would stop trial 1, which the test interrupts.
 			unpruned := strings.Replace(laptop.read("project/sweep.yaml"), "early_terminate:", "# early_terminate:", 1)
 			laptop.write("project/sweep.yaml", unpruned+line+"\n"+c.more)
