@@ -101,7 +101,7 @@ func TestAStoppedTrialViolatesOnlyWhatItHasReported(t *testing.T) {
 		trials, rows = append(trials, x), append(rows, FromTrial(x, ObjectivesOf(source.File), start0))
 	}
 	const want = "2 of 3 finished trials violate a metric constraint: latency <= 10 (1), latency is missing (1)"
-	if s := Summarize(rows, source.File.Objective, new(spec.Spec).Configurations(), nil, nil); s.ViolationsSentence() != want || s.Unchecked != 1 {
+	if s := Summarize(rows, source.File.Objective, source.File, nil, nil); s.ViolationsSentence() != want || s.Unchecked != 1 {
 		t.Errorf("got %q with %d unchecked trials, want %q with 1", s.ViolationsSentence(), s.Unchecked, want)
 	}
 	if _, contends := rows[1].FeasibleResult("acc"); contends {

@@ -102,9 +102,7 @@ func NewWriter(w io.Writer, format Format, layout Layout) (*Writer[Cursor], erro
 				f := &layout.Columns[i].field
 				v := f.get(*c)
 				if f.key == (columns.Key{Name: columns.State}) && !format.IsMachineReadable() {
-					if step, is := c.earlyStopStep(); is {
-						v = textValue("stopped at " + strconv.FormatInt(step, 10))
-					}
+					v = textValue(c.stateCell())
 				}
 				cells = append(cells, v)
 			}

@@ -305,7 +305,12 @@ func (s *Selection) gather(list []Column, fn func(batch []byte) error) error {
 	for _, c := range list {
 		c.field.get(probe)
 	}
-	probe.earlyStopStep() // tables say it in the column of the state
+	// Tables need these for the column of the state.
+	probe.earlyStopStep()
+	for _, o := range s.objectives.shared {
+		probe.completion(o.Name)
+	}
+	probe.violatedConstraints()
 	// The receiver's ranking needs Row.Recovered.
 	for _, l := range s.objectives.MetricConstraints {
 		probe.metricRange(l.Metric)

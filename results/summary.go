@@ -16,10 +16,11 @@ const SeedParam = sweeps.SeedParam
 
 // Summary counts the trials of a sweep by state, and qualifies its best trial.
 type Summary struct {
-	Total        int
-	Counts       sweeps.Counts
-	Waiting      int64 // trials on a worker that have not started
-	StoppedEarly int64 // finished trials that were stopped early
+	Total   int
+	Counts  sweeps.Counts
+	Waiting int64 // trials on a worker that have not started
+	// finerFinished and finerFailed count the finer states among these trials.
+	finerFinished, finerFailed string
 	// Best is the best trial of the winning configuration, or nil. Nearest takes its place if no configuration satisfies the constraints.
 	Best, Nearest *Row
 	// InfeasibleCount is how many finished trials violate a constraint, and Violations counts them for each constraint.
@@ -49,16 +50,14 @@ type ViolationCount struct {
 }
 
 // Summarize returns the [Summary] of a sweep's rows. best and nearest come from the ranking of package analysis.
-func Summarize(rows []Row, objective sweeps.Objective, configurations spec.Configurations, best, nearest *Row) Summary {
+func Summarize(rows []Row, objective sweeps.Objective, file *spec.Spec, best, nearest *Row) Summary {
 	s := Summary{Total: len(rows), Best: best, Nearest: nearest}
+	s.finerFinished, s.finerFailed = DescribeFinerStates(rows, sweeps.TrialFinished, file), DescribeFinerStates(rows, sweeps.TrialFailed, file)
 	for i := range rows {
 		r := &rows[i]
 		s.Counts.Add(r.State, r.Attempts, 1)
 		if r.State == sweeps.TrialWaiting {
 			s.Waiting++
-		}
-		if r.IsStoppedEarly() && !r.HasDiverged(objective.Name) {
-			s.StoppedEarly++
 		}
 		if r.State == sweeps.TrialFinished && len(r.ViolatedConstraints) > 0 {
 			s.InfeasibleCount++
@@ -93,7 +92,7 @@ func Summarize(rows []Row, objective sweeps.Objective, configurations spec.Confi
 			s.TiedTrial = r
 		}
 	}
-	s.HasIdenticalResults = s.Best != nil && haveIdenticalResults(rows, objective, configurations)
+	s.HasIdenticalResults = s.Best != nil && haveIdenticalResults(rows, objective, file.Configurations())
 	s.AllBestAtStepZero = s.Best != nil && allBestAtStepZero(rows, objective)
 	return s
 }
@@ -194,17 +193,13 @@ func (r *Row) HasFeasibleValue(metric string) bool {
 
 // Sentence counts the trials in each state: "6 trials: 5 finished (2 stopped early), 1 failed".
 func (s Summary) Sentence() string {
-	finished := "finished"
-	if s.StoppedEarly > 0 {
-		finished += " (" + intValue(s.StoppedEarly).plainText() + " stopped early)"
-	}
 	var parts []string
 	for _, c := range []struct {
 		n    int64
 		name string
 	}{
-		{s.Counts.Finished, finished},
-		{s.Counts.Failed, "failed"},
+		{s.Counts.Finished, "finished" + s.finerFinished},
+		{s.Counts.Failed, "failed" + s.finerFailed},
 		{s.Counts.Cancelled, "cancelled"},
 		{s.Counts.Running, "running"},
 		{s.Waiting, "waiting on a worker"},

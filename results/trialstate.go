@@ -2,15 +2,17 @@ package results
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/expr-lang/expr/ast"
 
 	"swath/sweeps"
 	"swath/sweeps/columns"
+	"swath/sweeps/spec"
 )
 
-// A record's state says only whether the script ended well. This file has the finer states that pages show, status counts, and filters accept.
+// A record's state says only whether the script ended well. This file has the finer states that pages and tables show, summaries count, and filters accept.
 
 // trialKind says how a trial has ended. The dashboard relies on these numbers.
 type trialKind uint8
@@ -77,16 +79,46 @@ func (k trialKind) shownState(state sweeps.TrialState, isInfeasible bool) string
 }
 
 // ShownState returns the trial's state, or a finer one such as "diverged".
-func (r *Row) ShownState(objectives []sweeps.Objective) string {
-	return kindOf(r.State, r.Completion, objectives).shownState(r.State, len(r.ViolatedConstraints) > 0)
+func (r *Row) ShownState(file *spec.Spec) string {
+	return kindOf(r.State, r.Completion, file.Objectives()).shownState(r.State, len(r.ViolatedConstraints) > 0)
+}
+
+// shownState is [Row.ShownState] for a scan.
+func (c Cursor) shownState() string {
+	objectives := c.objectives.shared
+	if c.source != nil && c.source.File != nil {
+		objectives = c.source.File.Objectives()
+	}
+	return c.kind(objectives).shownState(c.state(), len(c.violatedConstraints()) > 0)
+}
+
+// stateCell returns the state as a table shows it.
+func (c Cursor) stateCell() string {
+	shown := c.shownState()
+	if step, _ := c.earlyStopStep(); shown == trialKindNames[kindStopped] {
+		return "stopped at " + strconv.FormatInt(step, 10)
+	}
+	return shown
+}
+
+// ExplainState says why a trial whose script has ended well has no result. It is empty for other trials.
+func (r *Row) ExplainState(file *spec.Spec) string {
+	switch kind := kindOf(r.State, r.Completion, file.Objectives()); {
+	case r.Class != sweeps.ClassOK:
+	case kind == kindDiverged:
+		return "it diverged: the last value of an objective is not finite"
+	case kind == kindNoResult:
+		return "it has no result, because it did not report an objective"
+	}
+	return ""
 }
 
 // DescribeFinerStates counts the finer states among the trials in a state, as in " (2 stopped early, 1 diverged)". It is empty if they have none.
-func DescribeFinerStates(rows []Row, state sweeps.TrialState, objectives []sweeps.Objective) string {
+func DescribeFinerStates(rows []Row, state sweeps.TrialState, file *spec.Spec) string {
 	counts := map[string]int64{}
 	for i := range rows {
 		if rows[i].State == state {
-			counts[rows[i].ShownState(objectives)]++
+			counts[rows[i].ShownState(file)]++
 		}
 	}
 	var parts []string
@@ -113,15 +145,11 @@ func (c *compiler) withFinerStates(column node, with ast.Node) node {
 	}
 	c.usedFields = append(c.usedFields, builtinColumns(columns.Class)[0].field) // so that the comparison is not evaluated on the state alone
 	return node{kind: text, eval: func(r Cursor) value {
-		var objectives []sweeps.Objective
-		if r.source != nil && r.source.File != nil {
-			objectives = r.source.File.Objectives()
-		}
-		kind := r.kind(objectives)
-		if kind == kindStopped && usesShortForm {
+		shown := r.shownState()
+		if shown == trialKindNames[kindStopped] && usesShortForm {
 			return textValue(string(sweeps.ClassStopped))
 		}
-		if shown := kind.shownState(r.state(), len(r.violatedConstraints()) > 0); slices.Contains(words, shown) {
+		if slices.Contains(words, shown) {
 			return textValue(shown)
 		}
 		return column.eval(r) // "finished" still includes its finer states

@@ -93,7 +93,7 @@ func (s *Server) serveTrialDetails(w http.ResponseWriter, r *http.Request, c *co
 	}
 	row := results.FromTrial(complete, results.ObjectivesOf(file), time.Now())
 	row.Tags, row.Note = secretsToHide(w).HideInEach(annotations[t.Index].Tags), secretsToHide(w).Hide(annotations[t.Index].Note)
-	out.Trial, out.State = &row, row.ShownState(file.Objectives())
+	out.Trial, out.State = &row, row.ShownState(file)
 	if t.State.Terminal() { // otherwise the outcome is that of an earlier attempt
 		out.Class, out.Error = row.Class, row.Error
 	}

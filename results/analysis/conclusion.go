@@ -121,7 +121,7 @@ func (c *Conclusion) DescribeFinerStates(state sweeps.TrialState) string {
 	if c == nil {
 		return ""
 	}
-	return results.DescribeFinerStates(c.rows, state, c.file.Objectives())
+	return results.DescribeFinerStates(c.rows, state, c.file)
 }
 
 // ConcludeDataset is like [Conclude] for the trials of a dataset that match a filter expression. If some trials were stopped early,

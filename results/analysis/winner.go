@@ -112,7 +112,7 @@ func (w Winner) summary(rows []results.Row, file *spec.Spec) results.Summary {
 	case !math.IsInf(w.Trial.Violation, 1):
 		nearest = rowAt(rows, w.Trial.Index)
 	}
-	s := results.Summarize(rows, objective, file.Configurations(), best, nearest)
+	s := results.Summarize(rows, objective, file, best, nearest)
 	if w.Configuration != nil && w.Configuration.Count > 1 { // the means decide, so single trials do not tie
 		s.TiedTrial = nil
 	}

@@ -13,8 +13,20 @@ func TestFiltersAndStatusHaveTheStatesOfTheTable(t *testing.T) {
 	write, swath := inProject(t)
 	write("t.sh", `case $1 in 1) echo loss=1 size=1;; 2) echo loss=nan size=1;; 3) echo size=1;; 4) echo loss=1 size=9;; 5) exit 1;; esac`)
 	write("s.yaml", "name: s\nmethod: grid\nretries: 0\nmetric: {name: loss}\nmetric_constraints: [size < 5]\ncommand: [sh, DIR/t.sh, '${x}']\nparameters: {x: {values: [1, 2, 3, 4, 5]}}\n")
-	swath("run FILE --http off")
-	swath("status s").Want(t, 0).WantStdout(t, "4 finished (1 diverged, 1 with no result, 1 infeasible), 1 failed")
+	const counts = "4 finished (1 diverged, 1 with no result, 1 infeasible), 1 failed"
+	swath("run FILE --http off").WantStdout(t, counts, "  diverged  ", "  no result  ")
+	swath("status s").Want(t, 0).WantStdout(t, counts)
+	swath("explain s/1").Want(t, 0).WantStdout(t, "it diverged")
+	swath("explain s/2").Want(t, 0).WantStdout(t, "it has no result")
+	for format, want := range map[string]string{
+		"table": "state finished diverged no result infeasible failed",
+		"csv":   "state finished finished finished finished failed", // programs get the state of the record
+	} {
+		o := swath("results s --columns state --sort x --format "+format).Want(t, 0)
+		if got := strings.Join(strings.Fields(o.Out), " "); got != want {
+			t.Errorf("the %s has %q, want %q", format, got, want)
+		}
+	}
 	for where, want := range map[string]string{
 		`state=="diverged"`: "2", `state=="no\x20result"`: "3", `"infeasible"==state`: "4", `state=="stopped"`: "",
 		`state=="finished"`: "1 2 3 4", `state!="diverged"`: "1 3 4 5", `(state)in["failed","diverged"]`: "2 5", `(state)in["finished","stopped"]`: "1 2 3 4",
