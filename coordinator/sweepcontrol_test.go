@@ -588,3 +588,98 @@ func TestFollowReportsASweepThatChanges(t *testing.T) {
 		}
 	})
 }
+
+// resumeCancelled resumes a cancelled sweep as clients do.
+func (w *world) resumeCancelled(id sweeps.SweepID) {
+	w.Helper()
+	synctest.Wait()
+	which := sweeps.Rerun{Unstarted: true}
+	err := w.Trials(string(id), func(t *sweeps.Trial) bool {
+		if t.Outcome.Class == "" && t.Outcome != (sweeps.Outcome{}) {
+			w.Errorf("the outcome of trial %d has no class, so the API cannot send it", t.Index)
+		}
+		return which.AddIfResumable(t)
+	})
+	if err == nil {
+		_, _, err = w.Rerun(w.Context(), string(id), which)
+	}
+	if err != nil {
+		w.Fatal(err)
+	}
+}
+
+func TestResumeLeavesStoppedTrialsAlone(t *testing.T) {
+	for _, c := range []struct {
+		name, more string
+		stopped    int64
+		before     func(*machine)
+		after      sweeps.Class // how its worker then ends the attempt, if it has one
+	}{
+		{"queued on a worker", "", 0, func(*machine) {}, sweeps.ClassCancelled},
+		{"preempted before the stop arrives", "", 0, func(*machine) {}, sweeps.ClassPreempted},
+		{"waiting for a retry", "retries: 1\nretry_delay: 1h", 0, func(m *machine) { m.run(at("s", 0, 1), sweeps.ClassOOM) }, ""},
+		{"waiting for its first attempt", "continue: x", 1, func(m *machine) {
+			if _, err := m.w.Pause(m.w.Context(), "s", false); err != nil {
+				m.w.Fatal(err)
+			}
+			m.run(at("s", 0, 1), sweeps.ClassOK, 0.5)
+		}, ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			bubble(t, func(w *world) {
+				must := func(err error) {
+					w.Helper()
+					if err != nil {
+						w.Fatal(err)
+					}
+					synctest.Wait()
+				}
+				trialsIn := func(state sweeps.TrialState) (indices []int64) {
+					synctest.Wait()
+					must(w.Trials("s", func(t *sweeps.Trial) bool {
+						if t.State == state {
+							indices = append(indices, t.Index)
+						}
+						return true
+					}))
+					return indices
+				}
+				m := w.connect("a", 1)
+				cancel := func() {
+					synctest.Wait()
+					_, err := w.Cancel(w.Context(), "s")
+					must(err)
+					for _, i := range trialsIn(sweeps.TrialRunning) {
+						m.exit(at("s", i, 1), sweeps.ClassCancelled)
+					}
+				}
+				w.submit("s", 4, c.more)
+				c.before(m)
+				synctest.Wait()
+				_, _, err := w.StopTrials(w.Context(), "s", []int64{c.stopped})
+				must(err)
+				if c.after != "" {
+					m.exit(at("s", c.stopped, 1), c.after)
+				}
+				cancel()
+				if got := trialsIn(sweeps.TrialCancelled); len(got) < 2 {
+					w.Fatalf("the cancelled trials are %v, want the stopped one and another", got)
+				}
+
+				w.restart() // without a worker from here on, so that trials stay pending
+				w.resumeCancelled("s")
+				if got := trialsIn(sweeps.TrialCancelled); !slices.Equal(got, []int64{c.stopped}) {
+					w.Errorf("after the resume, the cancelled trials are %v, want only %d", got, c.stopped)
+				}
+
+				_, n, err := w.Rerun(w.Context(), "s", sweeps.Rerun{Indices: []int64{c.stopped}})
+				must(err)
+				cancel()
+				w.resumeCancelled("s")
+				if got := trialsIn(sweeps.TrialCancelled); n != 1 || got != nil {
+					w.Errorf("after a rerun of %d trials, a cancel and a resume, the cancelled trials are %v, want none", n, got)
+				}
+			})
+		})
+	}
+}

@@ -21,6 +21,9 @@ const (
 	CauseOvertrained Cause = "overtrained" // it may have trained longer than a plain run
 	// CauseInterference says that another trial may have taken its port or its GPU memory.
 	CauseInterference Cause = "interference"
+	// CauseUserStop says that the trial is cancelled because a user stopped it, and not its whole sweep. It goes with any class, because
+	// the trial may have waited for a retry, and it lasts until a rerun.
+	CauseUserStop Cause = "user-stop"
 )
 
 // RetryClass says which further attempts a trial may get.

@@ -52,9 +52,9 @@ func (a *commands) resumeCommand() *cobra.Command {
 		Use:         "resume SWEEP...",
 		Short:       "Resume a paused, interrupted or cancelled sweep",
 		Annotations: app.LongLivedAnnotation,
-		Long: `Resume a sweep that was interrupted, cancelled or paused. Stopped trials run again, and the remaining trials
-start. A sweep that was cancelled, or that reached its time limit, gets the whole limit again. A pattern resumes
-only paused sweeps.
+		Long: `Resume a sweep that was interrupted, cancelled or paused. Interrupted trials run again, and the remaining trials
+start. Trials that you ended with swath stop stay stopped. A sweep that was cancelled, or that reached its time limit,
+gets the whole limit again. A pattern resumes only paused sweeps.
 
 If a sweep has ended without a winner because its code, data or packages changed while it ran, the first resume
 only accepts the mixed results, and runs nothing.

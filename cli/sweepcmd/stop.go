@@ -16,7 +16,7 @@ func (a *commands) stopCommand() *cobra.Command {
 		Short: "Stop individual trials, and keep the sweep running",
 		Long: `Stop individual trials, and keep the rest of the sweep running. A running trial finishes with the metrics that
 it has reported: its class is "stopped", and adaptive searches learn from it. A trial that is waiting for a slot
-or a retry is cancelled.
+or a retry is cancelled. Resuming the sweep restarts neither, but swath rerun TRIAL does.
 
 TRIAL is SWEEP/INDEX or a trial ID. All trials must belong to the same sweep.`,
 		Example: `  swath stop vit-heads/3

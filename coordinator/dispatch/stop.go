@@ -33,6 +33,7 @@ func (s *State) onStopTrials(now time.Time, e StopTrials) error {
 		}
 		if t := sw.waiting.find(i); t != nil {
 			s.cancelPendingTrial(now, sw, t)
+			recordUserStop(t)
 			sw.forgetCrash(i) // the user wants no retry
 			s.continueChain(now, sw, t)
 			s.invalidateProposal(sw) // the search may have waited for the trial
@@ -40,6 +41,17 @@ func (s *State) onStopTrials(now time.Time, e StopTrials) error {
 	}
 	s.endIfDone(now, sw)
 	return nil
+}
+
+// recordUserStop keeps a resume of the sweep from running a trial that a user's stop has cancelled.
+func recordUserStop(t *sweeps.Trial) {
+	if t.State != sweeps.TrialCancelled || t.IsDiscarded() { // a resume leaves these alone anyway
+		return
+	}
+	if t.Outcome.Class == "" { // it has had no attempt, and the API has no outcome without a class
+		t.Outcome = sweeps.Outcome{Class: sweeps.ClassCancelled, ExitCode: -1}
+	}
+	t.Outcome.Cause = sweeps.CauseUserStop
 }
 
 // isStopRequested reports whether a user asked to stop a running trial. The request is in the sweep's record, because the
