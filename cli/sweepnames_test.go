@@ -199,3 +199,18 @@ func TestSubmitOffersAnEditOfTheCallersSweep(t *testing.T) {
 	p.write("train.sh", "echo loss=0.$1\n")
 	p.run("submit sweep.yaml", "already exists", "!swath edit")
 }
+
+func TestEditOfOnlyTheNameSaysHowToRename(t *testing.T) {
+	p := newSharedProject(t)
+	p.run("submit sweep.yaml")
+	p.write("sweep.yaml", gridFile("other", "1, 2"))
+	var out strings.Builder
+	code := Run(t.Context(), strings.Fields("edit lr sweep.yaml"), strings.NewReader(""), &out, &out)
+	if code != 0 || !strings.Contains(out.String(), "nothing to change") || !strings.Contains(out.String(), "`swath edit lr --name other`") {
+		t.Errorf("the exit code is %d, and the output:\n%s", code, &out)
+	}
+	p.run("submit sweep.yaml --name lr", "already exists", "!swath edit")
+	if st, err := p.client.Sweep(t.Context(), "lr"); err != nil || len(st.Versions) > 0 {
+		t.Errorf("the sweep was edited: %+v, %v", st, err)
+	}
+}

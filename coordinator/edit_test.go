@@ -107,3 +107,37 @@ func TestEditOfWhatTrialsNeed(t *testing.T) {
 		m.wantSaid("start s/1#1")
 	})
 }
+
+func TestEditOfOnlyTheNameIsNotRecorded(t *testing.T) {
+	const (
+		kept      = "the sweep keeps its name, own: `swath edit own --name other` changes it"
+		notStored = "the file is not stored, because name is the only key that differs"
+	)
+	bubble(t, func(w *world) {
+		s := submission("s", 2, "")
+		s.Name = "own" // as with --name
+		if _, err := w.Submit(w.Context(), s); err != nil {
+			t.Fatal(err)
+		}
+		for _, c := range []struct {
+			name, more string
+			code       sweeps.Code
+			effects    string
+			edits      int
+		}{
+			{name: "other", effects: kept + "; " + notStored},
+			{name: "own", effects: notStored},
+			{name: "own", code: sweeps.Code{Version: "fixed"}, edits: 1},
+			{name: "other", more: "priority: 1", effects: kept, edits: 2},
+		} {
+			source := strings.Replace(string(s.Source), "name-s", c.name, 1) + c.more
+			st, effects, err := w.Edit(w.Context(), "s", sweeps.Edit{Source: []byte(source), File: "s.yaml", Code: c.code})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := strings.Join(effects, "; "); got != c.effects || len(w.sweep("s").Versions) != c.edits || st.Name != "own" {
+				t.Errorf("%+v: the sweep %s has %d edits, and the effects are %q", c, st.Name, len(w.sweep("s").Versions), got)
+			}
+		}
+	})
+}

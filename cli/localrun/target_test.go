@@ -54,6 +54,8 @@ func TestRunResumesASweepOnlyIfItsResultsStillApply(t *testing.T) {
 	}{
 		{"interrupted", gridFile, func(*sweeps.Sweep) {}, true},
 		{"complete", gridFile, finished(0), false},
+		{"complete, with its name in the file", gridFile + "name: s\n", finished(0), false},
+		{"interrupted, with its name in the file", gridFile + "name: s\n", func(*sweeps.Sweep) {}, true},
 		{"with a failed trial", gridFile, finished(1), true},
 		{"with a failed trial, but at its target", gridFile, func(sw *sweeps.Sweep) { finished(1)(sw); sw.TargetReached = true }, false},
 		{"cancelled", gridFile, func(sw *sweeps.Sweep) { sw.State, sw.Counts.Failed = sweeps.SweepCancelled, 1 }, false},

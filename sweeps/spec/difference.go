@@ -28,6 +28,11 @@ func Differences(before, after []byte) (out []Difference) {
 	return out
 }
 
+// OnlyNameDiffers reports whether name is the only difference. That key names only a new sweep, so there is then nothing to edit.
+func OnlyNameDiffers(differences []Difference) bool {
+	return len(differences) == 1 && differences[0].Key == "name"
+}
+
 // ForOthers returns the difference without the values of env and the text of setup.
 func (d Difference) ForOthers() Difference {
 	key, name, _ := strings.Cut(d.Key, ".")
