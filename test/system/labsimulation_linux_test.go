@@ -68,6 +68,8 @@ type hour struct {
 
 	ended atomic.Pointer[time.Time] // when the random events and actions ended; nil until then
 
+	experiments atomic.Int64 // how many files were submitted
+
 	// Who holds calm for writing is alone. So is who holds power, with the machines.
 	calm, power sync.RWMutex
 
@@ -83,7 +85,8 @@ type labSweep struct {
 	sync.Mutex
 	name, owner, id            string
 	trials                     int
-	fails                      bool // the trial with x=2
+	constants                  string // lines of the file's parameters
+	fails                      bool   // the trial with x=2
 	paused, cancelled, removed bool
 	whole                      bool // it was, when it had ended for the first time
 }
@@ -153,7 +156,9 @@ func (h *hour) submit(r *rand.Rand, user string) {
 	if r.IntN(6) == 0 {
 		s.trials *= 4
 	}
-	more := fmt.Sprintf("  fails: {value: %d}\n", map[bool]int{true: 2}[s.fails])
+	// Without a constant of its own, the file would continue the user's sweep of that name, if that has ended.
+	s.constants = fmt.Sprintf("  fails: {value: %d}\n  experiment: {value: %d}\n", map[bool]int{true: 2}[s.fails], h.experiments.Add(1))
+	more := s.constants
 	if r.IntN(8) == 0 {
 		more += "resources: {machines: 2}\n"
 	}
@@ -188,7 +193,7 @@ func (h *hour) change(r *rand.Rand, user string, s *labSweep) {
 	grown := s.trials + r.IntN(3)
 	switch command {
 	case "edit":
-		args = append(args, h.file(s.name, grown, fmt.Sprintf("  fails: {value: %d}\n", map[bool]int{true: 2}[s.fails])))
+		args = append(args, h.file(s.name, grown, s.constants))
 	case "rerun":
 		args = append(args, "--failed")
 	case "tag":
