@@ -2,7 +2,6 @@
 package modelstate
 
 import (
-	"encoding/json"
 	"fmt"
 	"io/fs"
 	"os"
@@ -10,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"swath/internal/fileio"
 )
 
 // Score is the value of a metric for one saved model.
@@ -44,8 +45,7 @@ func trainerScores(file, model, objective string) []Score {
 		Step    float64          `json:"global_step"`
 		History []map[string]any `json:"log_history"`
 	}
-	text, _ := os.ReadFile(file) // an empty text is not valid either
-	if json.Unmarshal(text, &state) != nil || path.Base(model) != fmt.Sprintf("checkpoint-%.0f", state.Step) {
+	if fileio.ReadJSON(file, &state) != nil || path.Base(model) != fmt.Sprintf("checkpoint-%.0f", state.Step) {
 		return nil
 	}
 	objective = strings.ReplaceAll(objective, "/", "_") // loggers get eval/f1

@@ -111,10 +111,8 @@ func BetterSweepSentences(list []*sweeps.SweepStatus, rankings []Ranking, pairs 
 	first, second := contestants[0], contestants[1]
 	metric, factor := files[0].Labels.Of(objective.Name)
 	texts := results.FormatMeans([]float64{factor * float64(first.score.Value), factor * float64(second.score.Value)}, []float64{factor * float64(first.score.CI), factor * float64(second.score.CI)})
-	minus := second.score.estimate()
-	minus.Value = -minus.Value
 	lead := fmt.Sprintf("The winner of %s is the best, with %s %s against %s in %s.", first.name, metric, texts[0], texts[1], second.name)
-	switch gap, comparisons := first.score.estimate().plus(minus), PairCount(len(contestants)); {
+	switch gap, comparisons := first.score.estimate().minus(second.score.estimate()), PairCount(len(contestants)); {
 	case gap.Value == 0:
 		lead = fmt.Sprintf("The winners of %s and %s are tied, with %s %s.", first.name, second.name, metric, texts[0])
 	case math.IsNaN(gap.HalfWidth(comparisons)):

@@ -205,7 +205,7 @@ func PairedDifference(metric string, names, shared, seeds []string, t sweeps.Tri
 		return nil
 	}
 	difference, _, half := results.MeanWithInterval(differences)
-	if half < 1e-9*math.Abs(difference) { // only errors of rounding
+	if isFinite(half) && isRoundingError(half, difference) {
 		half = 0
 	}
 	return &Pairs{Metric: metric, Shared: shared, Count: len(differences), Difference: difference, CI: half}

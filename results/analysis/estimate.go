@@ -56,6 +56,12 @@ func (e Estimate) plus(o Estimate) Estimate {
 	return out
 }
 
+// minus subtracts an independent estimate.
+func (e Estimate) minus(o Estimate) Estimate {
+	o.Value = -o.Value
+	return e.plus(o)
+}
+
 // term is the mean of a configuration in a weighted sum.
 type term struct {
 	*Configuration

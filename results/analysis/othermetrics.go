@@ -388,13 +388,11 @@ func setDifferencesFromBest(rows []measuredRow, goal sweeps.Goal) {
 		})
 		best.Verdict = PartBest
 	}
-	minus := best.estimate
-	minus.Value = -minus.Value
 	for _, r := range rows {
 		if r.PartRow == best.PartRow {
 			continue
 		}
-		e := r.estimate.plus(minus)
+		e := r.estimate.minus(best.estimate)
 		r.Difference, r.DifferenceCI = NullFloat(e.Value), NullFloat(e.HalfWidth(PairCount(len(rows))))
 		switch {
 		case goal == "": // neither direction is better

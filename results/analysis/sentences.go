@@ -388,10 +388,13 @@ func (c *Conclusion) paretoFrontSentence() string {
 	return fmt.Sprintf("Pareto front of %s%s: %s.", strings.Join(goals, " and "), some, strings.Join(each, "; "))
 }
 
+// isRoundingError reports whether half of a value's interval is 0, but for rounding errors.
+func isRoundingError(half, v float64) bool { return !(half > 1e-9*math.Abs(v)) }
+
 // PlusMinus formats a difference with half of its interval for a sentence: 0.065 ± 0.003. The interval has one digit, or two if the first is 1.
 // It is left out if it is unknown, or 0 but for rounding errors.
 func PlusMinus(v, half float64) string {
-	if !(half > 1e-9*math.Abs(v)) || !isFinite(half) {
+	if !isFinite(half) || isRoundingError(half, v) {
 		return results.FormatNumber(v)
 	}
 	places := -int(math.Floor(math.Log10(half)))
@@ -404,7 +407,7 @@ func PlusMinus(v, half float64) string {
 
 // MeanText formats a mean with half of its interval, as a table would. The interval is left out as in [PlusMinus].
 func MeanText(v, half float64) string {
-	if !(half > 1e-9*math.Abs(v)) || !isFinite(half) {
+	if !isFinite(half) || isRoundingError(half, v) {
 		return results.FormatNumber(v)
 	}
 	return results.FormatMeans([]float64{v}, []float64{half})[0]
