@@ -102,6 +102,9 @@ func standingsOfEachSweep(d *dataset, where string) (analysis.Standings, error) 
 	}
 	var bySweep [][]analysis.Standing
 	for position, part := range d.parts {
+		if len(part.file.Objectives()) == 0 {
+			continue
+		}
 		matches := map[int64]bool{}
 		for i, index := range indices {
 			if names[i] == part.sweep.Name {
@@ -113,11 +116,15 @@ func standingsOfEachSweep(d *dataset, where string) (analysis.Standings, error) 
 			return all, err
 		}
 		rows = slices.DeleteFunc(rows, func(r results.Row) bool { return !matches[r.Index] })
-		leaders := analysis.Conclude(part.file, rows).Standings().Leaders
+		found := analysis.Conclude(part.file, rows)
+		leaders := found.Standings().Leaders
 		for i := range leaders {
 			s := &leaders[i]
 			s.BestTrial += int64(position) * sweepIndexStride
 			s.Part = strings.TrimSuffix(part.sweep.Name+", "+s.Part, ", ")
+			if d.Objective.Name == "" {
+				s.Metric = found.Metric
+			}
 		}
 		if len(leaders) > 0 {
 			bySweep = append(bySweep, leaders)

@@ -24,6 +24,8 @@ type Standing struct {
 	BestTrial int64  `json:"best_trial"`
 	Count     int    `json:"count"` // of the trials by which it is ranked
 	Score     Score  `json:"score"`
+	// Metric is that of the score. It is set only among sweeps without a common objective.
+	Metric string `json:"metric,omitempty"`
 	// RankingCI is the interval of the mean by which it is ranked.
 	RankingCI   NullFloat            `json:"ranking_ci"`
 	Goals       map[string]NullFloat `json:"goals,omitempty"`

@@ -152,6 +152,9 @@ describe('actions and the start page', { concurrency: 3 }, () => {
     await page.locator('.winner', { hasText: 'acc 2' }).waitFor()
     await page.locator('.winner', { hasText: 'loss 11' }).waitFor()
     assert.equal(await page.locator('.verdict').count(), 0)
+    const leaderboard = region(page, 'Leaderboard')
+    await leaderboard.locator('li[data-group="a"]').getByText('loss 11', { exact: true }).waitFor()
+    await leaderboard.locator('li[data-group="c"]').getByText('acc 2', { exact: true }).waitFor()
   })
 
   test('a rerun resumes a sweep that failures have paused', async (t) => {

@@ -32,6 +32,7 @@ export interface Standing {
   best_trial: number
   count: number
   score: Score
+  metric?: string // of the score, among sweeps without a common objective
   ranking_ci: number | null
   goals?: Record<string, number>
   rival?: boolean // whether it is a contender: it may be as good as the best one

@@ -8,10 +8,10 @@ import { type Conclusion, type Winner } from '../api/results'
 import { type Sweep } from '../api/sweeps'
 import { useThrottledRequest } from '../api/throttle'
 import { type FilteredTrials, useModel, useModelAfterFigures, useSweeps } from '../trials/hooks'
-import { displayFactorOf, labelOf } from '../trials/labels'
+import { labelOf } from '../trials/labels'
 import { Trials } from '../trials/trials'
 import { ErrorMessage } from '../ui/components'
-import { formatNumber } from '../ui/format'
+import { formatMetricValue } from '../ui/format'
 import { Link } from '../ui/link'
 import { Page, loadingPage } from '../ui/page'
 import { ProgressBar, SweepState } from '../ui/sweepstate'
@@ -40,11 +40,9 @@ export function MultiSweepPage({ names }: { names: string }) {
 }
 
 function JointViews({ trials, onTagged }: { trials: FilteredTrials; onTagged: (() => void) | undefined }) {
-  const { sweep, objective, revision } = trials.data
+  const { sweep, revision } = trials.data
   const path = `${sweepApiPath(sweep)}/answer${queryString({ where: useSettledText(trials.shown.expression) })}`
-  const model = useModel(trials, useResponse<Conclusion>(objective && path, revision, 2000)?.value?.standings, [
-    'sweep',
-  ])
+  const model = useModel(trials, useResponse<Conclusion>(path, revision, 2000)?.value?.standings, ['sweep'])
   return <TrialViews model={model} textModel={useModelAfterFigures(model)} onTagged={onTagged} />
 }
 
@@ -69,9 +67,7 @@ function SweepWinners({ trials, sweeps, alive }: { trials: Trials; sweeps: Sweep
   )
   const heading = trials.isRankable ? labelOf(trials.result.label) : 'winner'
   const formatScore = ({ metric = '' }: Sweep, { score }: Winner) =>
-    trials.isRankable
-      ? trials.format(trials.result, score.value ?? NaN)
-      : `${labelOf(metric)} ${formatNumber((score.value ?? NaN) * displayFactorOf(metric))}`
+    trials.isRankable ? trials.format(trials.result, score.value ?? NaN) : formatMetricValue(metric, score.value ?? NaN)
   return (
     <section aria-label="Sweeps">
       <header class="head">

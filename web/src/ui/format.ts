@@ -1,6 +1,6 @@
 // Formats numbers, times and amounts for display.
 
-import { labelOf } from '../trials/labels'
+import { displayFactorOf, labelOf } from '../trials/labels'
 import { sortedSample } from '../trials/order'
 
 // formatNumber prints four significant digits, as in 0.5083, 1635 or 3e-5. The text can be copied into a filter. There
@@ -214,3 +214,7 @@ export function uniquePathSuffix(dir: string, allDirs: string[]): string {
     if (dir[i] === '/' && !allDirs.some((d) => d !== dir && d.endsWith(dir.slice(i)))) return dir.slice(i + 1)
   return dir
 }
+
+// formatMetricValue writes a recorded value with the name of its metric, for places where no heading names it.
+export const formatMetricValue = (metric: string, value: number): string =>
+  `${labelOf(metric)} ${formatNumber(value * displayFactorOf(metric))}`

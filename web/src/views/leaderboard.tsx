@@ -10,7 +10,7 @@ import { type LeaderboardEntry, leaderboardEntries } from '../trials/leaderboard
 import { type SweepModel, stateOf } from '../trials/model'
 import { TrialKind } from '../trials/trials'
 import { memo, useRerenderOnTheme } from '../ui/components'
-import { decimalsOfMeans, formatCount, formatNumber } from '../ui/format'
+import { decimalsOfMeans, formatCount, formatMetricValue, formatNumber } from '../ui/format'
 import { Link } from '../ui/link'
 
 const maxParameters = 4 // of a row; its tooltip has all of them
@@ -37,7 +37,7 @@ export const Leaderboard = memo(function Leaderboard({ model }: { model: SweepMo
   // The digits must tell the ranked means apart.
   const ci = list.map(({ standing }) => standing?.ranking_ci || standing?.score.ci).find(Boolean)
   const scores = list.map((entry) => (entry.mean ?? NaN) * factor)
-  const places = ci ? decimalsOfMeans(scores, ci * factor) : null
+  const places = ci && results.length > 0 ? decimalsOfMeans(scores, ci * factor) : null
   const formatResult = (entry: LeaderboardEntry, column: Column) => {
     const mean = multiObjective ? entry.standing?.goals?.[column.label] : entry.mean
     if (mean === undefined || !Number.isFinite(mean)) return model.formatCell(column, entry.row)
@@ -112,6 +112,7 @@ export const Leaderboard = memo(function Leaderboard({ model }: { model: SweepMo
                 {formatResult(s, c)}
               </span>
             ))}
+            {s.standing?.metric && <span class="number">{formatMetricValue(s.standing.metric, s.mean)}</span>}
             {places !== null && !multiObjective && (
               <small class="interval">
                 {s.standing?.score.ci ? `± ${(s.standing.score.ci * factor).toFixed(places)}` : ''}
