@@ -230,6 +230,8 @@ type sweepDetails struct {
 	CanSettle bool `json:"can_settle"`
 	// RemovalWarning says what other sweeps lose if this one, which has ended, is removed.
 	RemovalWarning string `json:"removal_warning,omitempty"`
+	// ReusedBy names the sweeps that have reused the results of this one, which has ended. They prevent its removal.
+	ReusedBy []string `json:"reused_by,omitempty"`
 	stepUnits
 }
 
@@ -330,6 +332,11 @@ func (s *Server) serveSweepDetails(w http.ResponseWriter, r *http.Request, c *co
 			return err
 		}
 		d.RemovalWarning = spec.RemovalWarning(st.Sweep, all)
+		preview, err := c.Files.PreviewClean(st.Sweep, sweeps.CleanRequest{}) // an empty request measures no files
+		if err != nil {
+			return err
+		}
+		d.ReusedBy = preview.ReusedBy
 	} else if d.WaitReasons, err = c.Explain(r.Context(), string(st.ID)+"/next"); err != nil {
 		return err
 	}

@@ -240,6 +240,25 @@ describe('actions and the start page', { concurrency: 3 }, () => {
     await page.locator('.edit code', { hasText: 'swath edit new --name newer' }).waitFor()
   })
 
+  test('the removal of a sweep is not offered while another one reuses its results', async (t) => {
+    const { dir, home, page } = await setUp(t, 1)
+    const file = join(dir, 's.yaml')
+    writeFileSync(file, sweepFile('echo loss=$x', [1, 2], 'reuse: true'))
+    for (const name of ['old', 'new']) {
+      runSwath(['submit', file, '--name', name, '--home', home])
+      await page.goto(`/sweep/${name}`)
+      await waitForStatus(page, 'finished', '2 of 2')
+    }
+    await page.goto('/sweep/old')
+    await button(page, 'Remove').click()
+    const dialog = page.getByRole('dialog', { name: 'Remove' })
+    await dialog.getByText(/^old cannot be removed.* Remove new first/).waitFor()
+    assert.deepEqual(await dialog.getByRole('button').allInnerTexts(), ['Close'])
+    await button(dialog, 'Close').click()
+    runSwath(['rm', 'new', '--yes', '--home', home])
+    assert.match(await confirm(page, 'Remove', 'Remove permanently'), /This deletes old/)
+  })
+
   test('the start page follows edits, new names and removals', async (t) => {
     const { home, page, post, submit } = await setUp(t, 1)
     const source = sweepFile('echo loss=$x', [1, 7])

@@ -109,6 +109,7 @@ export interface SweepDetails extends Sweep, StepUnits {
   alive: boolean
   can_settle: boolean
   removal_warning?: string
+  reused_by?: string[] // the sweeps that prevent its removal
   editable?: boolean // set by the page: see Connection
 }
 

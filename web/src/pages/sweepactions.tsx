@@ -100,18 +100,18 @@ function RemoveButton({ sweep: s }: { sweep: SweepDetails }) {
   const [current, dialogProps] = useSweepForDialog(s.id)
   const trials = formatCount(s.finished + s.failed + s.cancelled, 'trial')
   const warning = current?.removal_warning ? ` Warning: ${current.removal_warning}.` : ''
+  const reusers = (current ?? s).reused_by?.join(', ')
+  const text = reusers
+    ? `${s.name} cannot be removed, because it has the metrics and logs of results that other sweeps reused. Remove ${reusers} first.`
+    : `This deletes ${s.name} and its ${trials}, with all results, output, checkpoints and artifacts. It cannot be undone.${warning}`
   return (
     <ConfirmButton
       {...dialogProps}
       owner={s.by}
       title="Remove"
       danger
-      action="Remove permanently"
-      text={
-        <TextWithCode
-          text={`This deletes ${s.name} and its ${trials}, with all results, output, checkpoints and artifacts. It cannot be undone.${warning}`}
-        />
-      }
+      action={reusers ? undefined : 'Remove permanently'}
+      text={<TextWithCode text={text} />}
       run={() => sendDelete(sweepApiPath(s.id)).then(() => navigate('/'))}
     />
   )

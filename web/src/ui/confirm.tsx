@@ -12,7 +12,7 @@ import { withoutBackquotes } from './textwithcode'
 type ConfirmButtonProps = {
   title: string
   text: ComponentChildren
-  action: string
+  action: string | undefined // without one, the text says why the action would be refused
   danger?: boolean
   main?: boolean
   owner?: string | undefined
@@ -65,9 +65,11 @@ function ButtonWithDialog({ title, text, action, danger, main, owner, isLoading,
         {error && <ErrorMessage error={error} />}
         <div class="buttons">
           <button onClick={() => dialog.current?.close()}>Close</button>
-          <button class={danger ? 'danger' : 'main'} disabled={busy || isLoading} onClick={() => void confirm()}>
-            {action}
-          </button>
+          {action && (
+            <button class={danger ? 'danger' : 'main'} disabled={busy || isLoading} onClick={() => void confirm()}>
+              {action}
+            </button>
+          )}
         </div>
       </dialog>
     </>
