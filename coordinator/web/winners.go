@@ -96,13 +96,15 @@ type modelInfo struct {
 	Index int64              `json:"index"`
 	Kept  bool               `json:"kept"`
 	Step  int64              `json:"step"`
-	Value analysis.NullFloat `json:"value"` // of the objective, when the checkpoint was saved
+	Epoch int64              `json:"epoch,omitempty"` // at whose end it was saved; 0 if that is not known
+	Value analysis.NullFloat `json:"value"`           // of the objective, when the checkpoint was saved
 	Size  int64              `json:"size"`
 	// Note says why there is no model, or why it is not the final one. It is empty if the trial never saved one.
 	Note  string `json:"note,omitempty"`
 	Rerun string `json:"rerun,omitempty"` // the command that trains a deleted model again
 
 	sweep, digest string
+	trial         sweeps.TrialKey
 }
 
 // findModel returns the checkpoint that `swath checkpoints get --stored` would fetch for the trial of a request.
@@ -131,7 +133,7 @@ func findModel(r *http.Request, c *coordinator.Coordinator) (m modelInfo, err er
 	if r.URL.Query().Get("last") == "true" {
 		list = slices.DeleteFunc(list, func(k files.ListedCheckpoint) bool { return !k.Last })
 	}
-	m = modelInfo{Index: t.Index, Kept: len(list) > 0, Value: analysis.NullFloat(math.NaN()), sweep: sw.Name}
+	m = modelInfo{Index: t.Index, Kept: len(list) > 0, Value: analysis.NullFloat(math.NaN()), sweep: sw.Name, trial: t.TrialKey}
 	missing := false
 	if m.Kept {
 		checkpoint := list[0]
@@ -168,7 +170,35 @@ func (s *Server) serveModelInfo(w http.ResponseWriter, r *http.Request, c *coord
 	if err != nil {
 		return err
 	}
+	if m.Epoch, err = epochOfModel(c, m); err != nil {
+		return err
+	}
 	return writeJSON(w, m)
+}
+
+// epochOfModel returns the epoch at whose end a built-in trainer saved a model; 0 if that is not known. Its checkpoints count optimizer
+// steps, but have a value only if their own weights were evaluated. So the value identifies the epoch, unless several epochs share it.
+func epochOfModel(c *coordinator.Coordinator, m modelInfo) (epoch int64, err error) {
+	_, file, err := readSweepAndFile(c, m.trial.Sweep)
+	if err != nil || file.Trainer == "" {
+		return 0, err
+	}
+	status, err := c.Sweep(string(m.trial.Sweep))
+	if err != nil || status.EpochMetrics.StepUnit(file.Objective.Name) != sweeps.UnitEpoch {
+		return 0, err
+	}
+	matches := 0
+	err = c.EachPoint(m.trial, file.Objective.Name, func(p sweeps.Point) bool {
+		if p.Value == float64(m.Value) {
+			epoch = p.Step
+			matches++
+		}
+		return true
+	})
+	if matches != 1 {
+		return 0, err
+	}
+	return epoch, err
 }
 
 // serveModelArchive sends a trial's checkpoint. It is stored as a tar file, so it is sent unchanged, and a download can be resumed,

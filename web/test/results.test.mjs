@@ -152,7 +152,7 @@ test('the leaderboard shows or counts every varied parameter at any width', asyn
 
 const top = async (page, name) => (await region(page, name).boundingBox()).y
 
-test('a ViT counts epochs, its model optimizer steps, and its images follow the analysis', async (t) => {
+test('a ViT and its model count epochs, and its images follow the analysis', async (t) => {
   const sizes = { image_size: 16, embed_dim: 8, mlp_dim: 8, encoder_layers: 1, train_images: 100, test_images: 20 }
   const fixed = Object.entries({ ...sizes, dataset: 'shapes', batch_size: 10, report_every: 5, epochs: 3 })
   submit(
@@ -163,7 +163,7 @@ parameters: {heads: {values: [1, 2]}, patch_size: {values: [4, 8]}, ${fixed.map(
   await waitForEnd('vit')
   const page = await newPage(t)
   await page.goto('/sweep/vit')
-  await page.locator('.model', { hasText: 'optimizer step 30' }).waitFor()
+  await page.locator('.model', { hasText: ', epoch 3,' }).waitFor()
   await page.getByRole('img', { name: /^train_loss over the epochs/ }).waitFor()
   await page.getByRole('img', { name: /^loss over the steps/ }).waitFor()
   for (const name of ['Heat map', 'Parallel coordinates'])
@@ -182,6 +182,7 @@ parameters: {learning_rate: {values: [0.001, 0.002, 0.003]}, ${fixed.map(([k, v]
   const page = await newPage(t)
   await page.goto('/sweep/gan')
   await page.getByRole('img', { name: /^diversity over the epochs/ }).waitFor()
+  await page.locator('.model', { hasText: /, epoch [12], swd/ }).waitFor()
   assert.ok((await top(page, 'Images')) < (await top(page, 'Metrics')))
 })
 

@@ -59,6 +59,7 @@ export interface StoredModel {
   index: number
   kept: boolean
   step: number
+  epoch?: number // at whose end a built-in trainer saved it, if that is known
   value: number | null // of the objective at that step
   size: number
   note?: string // why a saved model is missing, or is not the final one

@@ -51,7 +51,7 @@ export function ModelDownload({
             Download model
           </a>{' '}
           <span class="quiet">
-            trial {m.index}, {checkpointStep(m.step)}
+            trial {m.index}, {m.epoch ? `epoch ${m.epoch}` : checkpointStep(m.step)}
             {metric &&
               m.value !== null &&
               `, ${labelOf(metric)} ${formatNumber(m.value * displayFactorOf(metric))}`}, {formatBytes(m.size)}
