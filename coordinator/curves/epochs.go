@@ -1,6 +1,8 @@
 package curves
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 	"strconv"
 
@@ -19,13 +21,34 @@ func (c *Curves) epochMetrics(id sweeps.SweepID, file *spec.Spec, from sweeps.Me
 	case file.Trainer != "":
 		return c.cfg.EpochMetrics[file.Trainer]
 	case from.Line != "":
-		names := c.curvesInEpochs(trialMetric{sweeps.TrialKey{Sweep: id, Index: from.Trial}, from.Metric})
-		if names != nil && !slices.Contains(names, file.Objective.Name) { // it is derived from the printed metric
-			return slices.Concat(names, sweeps.EpochMetrics{file.Objective.Name})
+		return withObjective(c.curvesInEpochs(trialMetric{sweeps.TrialKey{Sweep: id, Index: from.Trial}, from.Metric}), file.Objective.Name)
+	case file.Objective.Name == "" && len(file.Objectives()) > 0: // workers report no source for the goals in `metrics`
+		goal := file.Objectives()[0].Name
+		if key, found := c.firstCurve(id, cmp.Or(file.MetricInputs(goal)...)); found {
+			return withObjective(c.curvesInEpochs(key), goal)
 		}
-		return names
 	}
 	return nil
+}
+
+// withObjective adds an objective that is derived from one of the printed metrics.
+func withObjective(printed sweeps.EpochMetrics, objective string) sweeps.EpochMetrics {
+	if printed == nil || slices.Contains(printed, objective) {
+		return printed
+	}
+	return slices.Concat(printed, sweeps.EpochMetrics{objective})
+}
+
+// firstCurve finds the first trial that has a curve of a metric, or that is running and may get one. After an error, it finds none.
+func (c *Curves) firstCurve(id sweeps.SweepID, metric string) (key trialMetric, found bool) {
+	left := 100 // watchers ask often
+	err := c.store.Trials(id, 0, func(t *sweeps.Trial) bool {
+		key = trialMetric{t.TrialKey, metric}
+		found = t.State == sweeps.TrialRunning || t.Metrics[metric].Count > 1
+		left--
+		return !found && left > 0
+	})
+	return key, found && err == nil
 }
 
 // trialMetric identifies a curve.
@@ -63,9 +86,14 @@ func (c *Curves) curvesInEpochs(key trialMetric) (names sweeps.EpochMetrics) {
 	recorded, err := c.metrics.Summaries(trials[0].LatestAttempt())
 	if err == nil && endsAtLastEpoch(recorded[key.metric]) {
 		all := recorded
-		// The status must not parse a long output, so its unlisted metrics keep the name "step".
 		if sizes := c.streamSizes(trials[0].LatestAttempt()); sizes[0]+sizes[1] <= winnerExcerptBytes {
 			all, _, err = c.AllMetricsOf(trials[0])
+		} else { // the status must not parse a long output, so it has only the unlisted metrics that were stored at the attempt's end
+			var unlisted map[string]sweeps.Summary
+			_, unlisted, err = c.readMarks(trials[0].LatestAttempt())
+			all = map[string]sweeps.Summary{}
+			maps.Copy(all, unlisted)
+			maps.Copy(all, recorded)
 		}
 		names = sweeps.EpochMetrics{key.metric}
 		for name, summary := range all {

@@ -27,3 +27,28 @@ func TestEveryCurveWithOneValuePerEpochCountsEpochs(t *testing.T) {
 		}
 	}
 }
+
+const twoEpochs = "epoch=1 acc=0.1 val_loss=0.9\nepoch=2 acc=0.2 val_loss=0.8\n"
+
+func TestUnlistedCurvesOfALongOutputCountEpochs(t *testing.T) {
+	f := newFixture(t, "")
+	f.finish(filler(1300) + twoEpochs)
+	f.wantEpochMetrics("acc", "val_loss")
+}
+
+func TestCurvesCountEpochsWithOnlyGoals(t *testing.T) {
+	f := newFixtureWithKeys(t, "metrics: [{name: acc, goal: maximize}, {name: val_loss, goal: minimize}]\n")
+	f.sweep.MetricSource = sweeps.MetricSource{}
+	f.finish("this trial has no values\n")
+	f.finish(twoEpochs)
+	f.wantEpochMetrics("acc", "val_loss")
+}
+
+func (f *fixture) wantEpochMetrics(want ...string) {
+	f.Helper()
+	status := sweeps.SweepStatus{Sweep: f.sweep}
+	f.DescribeMetrics(&status)
+	if !slices.Equal(status.EpochMetrics, want) {
+		f.Errorf("%v count epochs, want %v", status.EpochMetrics, want)
+	}
+}

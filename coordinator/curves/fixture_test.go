@@ -33,10 +33,15 @@ type fixture struct {
 
 // newFixture returns a sweep without trials. keys are added to its file.
 func newFixture(t *testing.T, keys string) *fixture {
+	return newFixtureWithKeys(t, "metric: {name: acc, goal: maximize}\n"+keys)
+}
+
+// newFixtureWithKeys is newFixture for keys that also say what the objectives are.
+func newFixtureWithKeys(t *testing.T, keys string) *fixture {
 	f := &fixture{T: t, store: storetest.NewMem()}
 	f.sweep = &sweeps.Sweep{
 		ID: "s", Name: "s", File: "s.yaml", State: sweeps.SweepFinished,
-		Source:       []byte("method: random\nrun_cap: 100\nmetric: {name: acc, goal: maximize}\ncommand: [x]\nparameters: {x: {min: 0.0, max: 1.0}}\n" + keys),
+		Source:       []byte("method: random\nrun_cap: 100\ncommand: [x]\nparameters: {x: {min: 0.0, max: 1.0}}\n" + keys),
 		MetricSource: sweeps.MetricSource{Metric: "acc", Line: "acc=0.5", Values: 3, Unit: "1"},
 	}
 	file, plan, err := spec.ReadSweep(f.sweep)

@@ -14,8 +14,9 @@ type stepUnits struct {
 }
 
 func stepUnitsOf(epochMetrics sweeps.EpochMetrics, file *spec.Spec) stepUnits {
+	objectives := file.Objectives()
 	return stepUnits{
-		Epochs:         epochMetrics.StepUnit(file.Objective.Name) == sweeps.UnitEpoch,
+		Epochs:         len(objectives) > 0 && epochMetrics.StepUnit(objectives[0].Name) == sweeps.UnitEpoch,
 		EpochMetrics:   epochMetrics,
 		CheckpointUnit: results.CheckpointUnit(file),
 	}
