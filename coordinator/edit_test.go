@@ -98,7 +98,7 @@ func TestEditOfWhatTrialsNeed(t *testing.T) {
 		w.edit("s", 3, more, "conflict: resources cannot change while trials of the sweep are on workers (now 1); hint: run `swath pause name-s`, and edit the sweep when these trials have ended")
 		w.edit("s", 3, "requires: cpus >= 1000\ncheckpoints: {keep_last: 2}\nmetrics: [fid]",
 			"trials that start from now on request cpus >= 1000; the new checkpoint retention applies from now on; checkpoints that were already removed are not restored; "+
-				"the new list of metrics applies to attempts that start from now on: `swath reread name-s` reads the output of earlier attempts again")
+				"metrics are read again from the recorded output of earlier trials")
 		m.run(at("s", 0, 1), sweeps.ClassOK)
 		m.wantSaid("forget s/0#1")
 		w.want("s", sweeps.SweepRunning, "0 finished 1")
