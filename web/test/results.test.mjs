@@ -211,3 +211,16 @@ test('a compared parameter has one table, and each value has one color', async (
   const byLayer = await colorsOfMeans('colour=layer')
   assert.deepEqual(await colorsOfMeans('colour=layer&where=layer>1'), byLayer.slice(1))
 })
+
+test('with two objectives, each compared value has a Pareto front with its name', async (t) => {
+  const metrics = 'metrics: [{name: acc, goal: maximize}, {name: size, goal: minimize}]'
+  const command = `command: [sh, -c, 'echo acc=0.$2 size=$2', sh, "\${model}", "\${width}"]`
+  const parameters = 'parameters: {model: {values: [cnn, vit], role: compare}, width: {values: [1, 2]}}'
+  submit('fronts', `${metrics}\n${command}\n${parameters}`)
+  await waitForEnd('fronts')
+  const page = await newPage(t)
+  await page.goto('/sweep/fronts')
+  await page.getByText(/^The results are below, for .*cnn.*vit/).waitFor()
+  await page.getByText('Each line is the Pareto front of the name in its color.').waitFor()
+  await waitForFigureSvg(page, 'Scatter', /<text[^>]*>[^<]*cnn[^]*<text[^>]*>[^<]*vit/)
+})
