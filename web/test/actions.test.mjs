@@ -154,13 +154,13 @@ async function clickAllControls(t, { source, edit }, hasFreeWorker) {
     await button(action, dialog).click()
     await dialog.waitFor({ state: 'hidden' })
   }
-  // interrupt pauses, resumes, cancels and resumes the sweep, which has n trials left.
-  async function interrupt(what, n) {
+  // interrupt pauses, resumes, cancels and resumes the sweep, which has n trials left. A trial that a user stopped stays cancelled.
+  async function interrupt(what, n, stopped = 0) {
     for (const [title, action, wanted] of [
       ['Pause', 'Pause', { ...active(n), state: 'paused' }],
       ['Resume', 'Resume', active(n)],
       ['Cancel', 'Cancel the sweep', { state: 'cancelled', running: 0 }],
-      ['Resume', 'Resume', { ...active(n), cancelled: 0 }],
+      ['Resume', 'Resume', { ...active(n), cancelled: stopped }],
     ]) {
       await step(`${title} with ${what}`, async () => {
         await confirm(title, action)
@@ -242,7 +242,8 @@ async function clickAllControls(t, { source, edit }, hasFreeWorker) {
     await confirm('Check the best 3 with 5 seeds', 'Run 12 trials')
     await waitForFields(sweep, { total: 18, ...active(12) })
   })
-  await interrupt('additional seeds', 12)
+  const stopped = hasFreeWorker ? 0 : 1
+  await interrupt('additional seeds', 12, stopped)
 
   await step('Apply changes', async () => {
     const { edition } = await sweep()
@@ -270,7 +271,7 @@ async function clickAllControls(t, { source, edit }, hasFreeWorker) {
   await step('Remove', async () => {
     rmSync(hold)
     const { total } = await sweep()
-    await waitForFields(sweep, { state: 'finished', finished: total })
+    await waitForFields(sweep, { state: 'finished', finished: total - stopped })
     if (!hasFreeWorker) await worker.stop()
     await page.getByRole('link', { name: 'clicks' }).click()
     await confirm('Remove', 'Remove permanently')

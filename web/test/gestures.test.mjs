@@ -350,6 +350,14 @@ for (const seed of seeds) {
       assert.deepEqual((await readTrialTable(page)).trials, trials)
     })
 
+    test('the CSV has the values at the same epoch beside the results', async (t) => {
+      const page = await open(t, 'names?stopped=same')
+      await waitForFigureSvg(page, 'Parallel coordinates', /at epoch 2</)
+      const address = await page.getByRole('link', { name: 'CSV' }).evaluate((link) => link.href)
+      const [header] = (await (await fetch(address)).text()).split('\n')
+      assert.match(header, /best\.loss,loss\.at\(2\)/)
+    })
+
     test('a new filter shows its first matches', async (t) => {
       const page = await open(t, 'types,names')
       const firstRow = page.locator('#trials tbody tr[aria-rowindex="2"]')

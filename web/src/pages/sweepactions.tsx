@@ -69,7 +69,7 @@ export function SweepActions({ sweep: s }: { sweep: SweepDetails }) {
           owner={s.by}
           title="Resume"
           action="Resume"
-          text={`${restartsTrials ? `This runs ${formatCount(s.cancelled, 'stopped trial')} again. ` : ''}${rest} can start.`}
+          text={`${restartsTrials ? 'The interrupted trials run again, but not those that you stopped one by one. ' : ''}${rest} can start.`}
           run={actionHandler('resume')}
         />
       )}

@@ -106,7 +106,7 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
             text={
               state === 'running'
                 ? `Trial ${index} stops now, and keeps the metrics that it has reported. The sweep keeps running.`
-                : `Trial ${index} has not started yet, and will not start unless you resume the sweep or rerun the trial. The sweep keeps running.`
+                : `Trial ${index} has not started yet, and will not start unless you rerun it. The sweep keeps running.`
             }
             run={() => postAndDispatchChanged(`${sweepApiPath(sweep)}/stop`, { indices: [index] }).then(load)}
           />

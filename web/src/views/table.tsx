@@ -60,6 +60,8 @@ export const TrialTable = memo(function TrialTable({ model, onTagged, canRerun }
   }, [expression, sort])
 
   const csvColumns = useMemo(() => tableColumns(model), [model])
+  // The file has the results too, while the table compares the trials at a common step.
+  const csvNames = [...new Set(csvColumns.flatMap((c) => (c === model.best ? [model.result.name, c.name] : c.name)))]
   // The important parameters are visible without scrolling. Like the rows, the columns do not move away from a click.
   const isFrozen = isPointerInside || isFocusInside
   const ordering = useRef(model)
@@ -154,7 +156,7 @@ export const TrialTable = memo(function TrialTable({ model, onTagged, canRerun }
           class="save"
           download={`${model.sweep}.csv`}
           href={withUrlPrefix(
-            `${sweepApiPath(model.sweep)}/trials${queryString({ format: 'csv', columns: csvColumns.map((c) => (c === model.best ? model.result : c).name).join(), where: expression, sort: by ? sort : '' })}`,
+            `${sweepApiPath(model.sweep)}/trials${queryString({ format: 'csv', columns: csvNames.join(), where: expression, sort: by ? sort : '' })}`,
           )}
         >
           CSV
