@@ -42,6 +42,7 @@ func TestExplainTellsOfAllAttempts(t *testing.T) {
 		why, err := w.Explain(w.Context(), "name-s/0")
 		must(t, err)
 		want := `it finished on worker host-a (attempt 3)
+it has no result, because it did not report an objective
 attempt 3 on worker host-a, ran for 5s, ended TIME: ok
   command: true 0
   program: /bin/true, in /w on host box

@@ -16,8 +16,7 @@ type Objectives struct {
 	Goals             map[string]sweeps.Goal   // as GoalsOf returns them
 	MetricConstraints sweeps.MetricConstraints // of all files; none if the files differ in them
 
-	files  []*spec.Spec
-	shared []sweeps.Objective // the objectives that all files have
+	files []*spec.Spec
 }
 
 // ObjectivesOf returns the goals and constraints of the sweep files.
@@ -25,9 +24,6 @@ func ObjectivesOf(files ...*spec.Spec) Objectives {
 	a := Objectives{Goals: GoalsOf(files...), files: files}
 	if len(files) > 0 && ConstraintMismatchNote(files...) == "" {
 		a.MetricConstraints = files[0].MetricConstraints
-	}
-	for i, file := range files {
-		a.shared = slices.DeleteFunc(file.Objectives(), func(o sweeps.Objective) bool { return i > 0 && !slices.Contains(a.shared, o) })
 	}
 	return a
 }

@@ -86,7 +86,7 @@ func EvenlySpaced[T any](list []T, n int) []T {
 func (d *Dataset) leaderboardColumns(fields Fields, rows []Row, catalog sweeps.MetricCatalog, isFinalModel bool) (list []Column) {
 	file, objective := d.sweep.File, d.Objective.Name
 	varied := SweptParams(file)
-	allComplete := !slices.ContainsFunc(rows, func(r Row) bool { return kindOf(r.State, r.Completion, d.objectives.shared) != kindFinished })
+	allComplete := !slices.ContainsFunc(rows, func(r Row) bool { return kindOf(r.State, r.Completion, stateObjectives(file)) != kindFinished })
 	hasObjective := slices.ContainsFunc(rows, func(r Row) bool { _, has := r.Metrics[objective]; return has })
 	hasObjective = hasObjective || file.ParetoObjectives() != nil // the trials of a front have all objectives
 	var finalValues map[string]float64

@@ -307,10 +307,18 @@ func (s *Selection) gather(list []Column, fn func(batch []byte) error) error {
 	}
 	// Tables need these for the column of the state.
 	probe.earlyStopStep()
-	for _, o := range s.objectives.shared {
-		probe.completion(o.Name)
+	for _, file := range s.objectives.files {
+		for _, o := range stateObjectives(file) {
+			probe.completion(o.Name)
+		}
+		probe.violationsOf(file.MetricConstraints)
 	}
-	probe.violatedConstraints()
+	has := func(name string) bool {
+		return slices.ContainsFunc(list, func(c Column) bool { return c.field.key == columns.Key{Name: name} })
+	}
+	if len(s.objectives.files) > 1 && has(columns.State) && !has(columns.Sweep) {
+		list = slices.Concat(list, builtinColumns(columns.Sweep))
+	}
 	// The receiver's ranking needs Row.Recovered.
 	for _, l := range s.objectives.MetricConstraints {
 		probe.metricRange(l.Metric)

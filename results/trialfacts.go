@@ -54,7 +54,7 @@ func (d *Dataset) trialFacts() ([]Data, error) {
 	var hashConfiguration func(Cursor) float64
 	err = d.scan(nil, nil, func(c Cursor, p columns.Place) bool {
 		if p.Row == 0 {
-			objectives, hashConfiguration = c.source.File.Objectives(), configurationHasher(c.source, c.batch)
+			objectives, hashConfiguration = stateObjectives(c.source.File), configurationHasher(c.source, c.batch)
 		}
 		hasDiverged := slices.ContainsFunc(objectives, func(o sweeps.Objective) bool { return c.completion(o.Name) == sweeps.CompletionDiverged })
 		kind := c.kind(objectives)

@@ -36,6 +36,14 @@ const infeasibleState = "infeasible"
 // finerStates are the states that no record has.
 var finerStates = []string{trialKindNames[kindStopped], trialKindNames[kindDiverged], trialKindNames[kindNoResult], infeasibleState}
 
+// stateObjectives returns the objectives that decide a trial's state. A second goal beside `metric` does not, because the winner may lack it.
+func stateObjectives(file *spec.Spec) []sweeps.Objective {
+	if decisive := file.DecisiveObjectives(); decisive != nil {
+		return decisive
+	}
+	return file.Objectives()
+}
+
 // kindOf classifies a trial. completion is as [Row.Completion].
 func kindOf(state sweeps.TrialState, completion func(metric string) sweeps.Completion, objectives []sweeps.Objective) trialKind {
 	someObjectiveHas := func(wanted sweeps.Completion) bool {
@@ -80,16 +88,26 @@ func (k trialKind) shownState(state sweeps.TrialState, isInfeasible bool) string
 
 // ShownState returns the trial's state, or a finer one such as "diverged".
 func (r *Row) ShownState(file *spec.Spec) string {
-	return kindOf(r.State, r.Completion, file.Objectives()).shownState(r.State, len(r.ViolatedConstraints) > 0)
+	return kindOf(r.State, r.Completion, stateObjectives(file)).shownState(r.State, len(r.ViolatedConstraints) > 0)
 }
 
 // shownState is [Row.ShownState] for a scan.
 func (c Cursor) shownState() string {
-	objectives := c.objectives.shared
+	file := c.file()
+	return c.kind(stateObjectives(file)).shownState(c.state(), len(c.violationsOf(file.MetricConstraints)) > 0)
+}
+
+// file returns the file of the trial's own sweep, or an empty one if that is unknown. A client finds it by the column sweep.
+func (c Cursor) file() *spec.Spec {
 	if c.source != nil && c.source.File != nil {
-		objectives = c.source.File.Objectives()
+		return c.source.File
 	}
-	return c.kind(objectives).shownState(c.state(), len(c.violatedConstraints()) > 0)
+	for _, file := range c.objectives.files {
+		if len(c.objectives.files) == 1 || file.Name == c.value(columns.Key{Name: columns.Sweep}).str {
+			return file
+		}
+	}
+	return &spec.Spec{}
 }
 
 // stateCell returns the state as a table shows it.
@@ -101,13 +119,13 @@ func (c Cursor) stateCell() string {
 	return shown
 }
 
-// ExplainState says why a trial whose script has ended well has no result. It is empty for other trials.
+// ExplainState says why a finished trial has no result. It is empty for other trials.
 func (r *Row) ExplainState(file *spec.Spec) string {
-	switch kind := kindOf(r.State, r.Completion, file.Objectives()); {
-	case r.Class != sweeps.ClassOK:
-	case kind == kindDiverged:
+	kind := kindOf(r.State, r.Completion, stateObjectives(file))
+	if kind == kindDiverged {
 		return "it diverged: the last value of an objective is not finite"
-	case kind == kindNoResult:
+	}
+	if kind == kindNoResult {
 		return "it has no result, because it did not report an objective"
 	}
 	return ""

@@ -55,7 +55,7 @@ func planNewSearch(ctx context.Context, cl *home.Client, f *sweepfile.File, st *
 	t.startsSearch = true
 	for _, trial := range trials {
 		// A grid skips the configurations that it has had, but a new sweep would have their results.
-		lacksResult := trial.State != sweeps.TrialFinished && !trial.IsDiscarded()
+		lacksResult := trial.State != sweeps.TrialFinished && !trial.IsSetAside()
 		if lacksResult && f.Spec.Method == spec.Grid && f.Plan.HasConfiguration(trial.Params) {
 			t.unfinishedTrials = append(t.unfinishedTrials, trial.Index)
 		}

@@ -16,6 +16,7 @@ func TestEndSaysHowATrialEnded(t *testing.T) {
 		"it failed without an attempt: bad value": {State: sweeps.TrialFailed, Outcome: sweeps.Outcome{Message: "bad value"}},
 		"it was cancelled":                        {State: sweeps.TrialCancelled, Attempt: 1},
 		"its result was discarded":                {State: sweeps.TrialCancelled, Attempt: 1, Unranked: sweeps.UnrankedDiscarded},
+		"a user stopped it":                       {State: sweeps.TrialCancelled, Outcome: sweeps.Outcome{Cause: sweeps.CauseUserStop}},
 		"stopped early":                           {State: sweeps.TrialFinished, Attempt: 1, Outcome: sweeps.Outcome{Class: sweeps.ClassStopped}},
 		"its result is that of first/4":           {State: sweeps.TrialFinished, ReusedFrom: origin},
 	} {

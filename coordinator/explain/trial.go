@@ -38,6 +38,9 @@ func TrialEnd(t *sweeps.Trial) string {
 	if t.IsDiscarded() {
 		return "it finished" + place + ", and its result was discarded"
 	}
+	if t.IsSetAside() {
+		return "it was cancelled, because a user stopped it; only a rerun of this trial starts it again"
+	}
 	if t.State == sweeps.TrialCancelled {
 		s = "it was cancelled"
 	}

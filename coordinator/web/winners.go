@@ -20,6 +20,7 @@ import (
 type winner struct {
 	For      string             `json:"for,omitempty"`
 	Trial    int64              `json:"best_trial"`
+	Metric   string             `json:"metric"` // of several objectives, the first
 	Mean     analysis.NullFloat `json:"mean"`
 	Count    int                `json:"count"` // 0 if no trial has finished; Mean is then the value that Trial has reached
 	Feasible bool               `json:"feasible"`
@@ -68,9 +69,9 @@ func (d *dataset) winners(where string) ([]winner, error) {
 		return nil, err
 	}
 	list := []winner{}
-	overall := ranking.Winner()
+	overall, metric := ranking.Winner(), analysis.RankedMetric(d.file, nil)
 	for _, w := range ranking.Winners() {
-		out := winner{For: w.PartName, Trial: w.Trial.Index, Mean: w.Score.Value, Feasible: w.Feasible, Score: w.Score, FreshResult: w.Score.FreshResult()}
+		out := winner{For: w.PartName, Trial: w.Trial.Index, Metric: metric, Mean: w.Score.Value, Feasible: w.Feasible, Score: w.Score, FreshResult: w.Score.FreshResult()}
 		params := w.Trial.Params
 		if w.Configuration != nil {
 			out.Mean = w.Configuration.Mean

@@ -38,6 +38,24 @@ func TestFiltersAndStatusHaveTheStatesOfTheTable(t *testing.T) {
 	}
 }
 
+func TestATrialHasTheStateThatItsOwnSweepsWinnerDependsOn(t *testing.T) {
+	t.Parallel()
+	write, swath := inProject(t)
+	write("t.sh", `case $1 in 1) echo loss=1 size=9;; 2) echo loss=2 acc=nan size=1;; 3) echo loss=3 acc=1 size=9;; esac`)
+	for name, keys := range map[string]string{
+		"a": "metric: {name: loss}\nmetrics: [{name: acc, goal: maximize}]",
+		"b": "metric: {name: acc, goal: maximize}\nmetric_constraints: [size < 5]",
+	} {
+		write("s.yaml", "name: "+name+"\nmethod: grid\n"+keys+"\ncommand: [sh, DIR/t.sh, '${x}']\nparameters: {x: {values: [1, 2, 3]}}\n")
+		swath("run FILE --http off")
+	}
+	swath("status a").Want(t, 0).WantStdout(t, "3 finished, 0 failed")
+	o := swath("results --sweeps a,b --columns state --sort sweep,x").Want(t, 0)
+	if got, want := strings.Join(strings.Fields(o.Out), " "), "state finished finished finished no result diverged infeasible"; got != want {
+		t.Errorf("the table has %q, want %q", got, want)
+	}
+}
+
 func TestAReportOfSeveralSweepsSaysWhichIsBetter(t *testing.T) {
 	t.Parallel()
 	write, swath := inProject(t)

@@ -115,4 +115,8 @@ test("the summary has the coordinator's sentences, and the table marks infeasibl
   )
   await page.getByRole('combobox', { name: 'Filter' }).fill('latency_ms > 20')
   await region(page, 'Trials').getByText('infeasible').first().waitFor()
+  await page
+    .locator('.status')
+    .getByText(/^\d+ infeasible$/)
+    .waitFor()
 })

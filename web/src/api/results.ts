@@ -49,6 +49,7 @@ export interface Standings {
 export interface Winner {
   for?: string
   best_trial: number
+  metric: string
   score: Score
   feasible: boolean
   yaml: string

@@ -66,8 +66,10 @@ function SweepWinners({ trials, sweeps, alive }: { trials: Trials; sweeps: Sweep
     (a, b) => lacksWinner(a) - lacksWinner(b) || (trials.isRankable && cost(a) - cost(b)) || 0,
   )
   const heading = trials.isRankable ? labelOf(trials.result.label) : 'winner'
-  const formatScore = ({ metric = '' }: Sweep, { score }: Winner) =>
-    trials.isRankable ? trials.format(trials.result, score.value ?? NaN) : formatMetricValue(metric, score.value ?? NaN)
+  const formatScore = ({ metric, score }: Winner) =>
+    trials.isRankable && metric === trials.objective
+      ? trials.format(trials.result, score.value ?? NaN)
+      : formatMetricValue(metric, score.value ?? NaN)
   return (
     <section aria-label="Sweeps">
       <header class="head">
@@ -102,8 +104,7 @@ function SweepWinners({ trials, sweeps, alive }: { trials: Trials; sweeps: Sweep
                   )}
                   {winnersOf(s).map((w) => (
                     <div key={w.best_trial}>
-                      <b>{formatScore(s, w)}</b>{' '}
-                      <Link to={trialPagePath(s.name, w.best_trial)}>trial {w.best_trial}</Link>{' '}
+                      <b>{formatScore(w)}</b> <Link to={trialPagePath(s.name, w.best_trial)}>trial {w.best_trial}</Link>{' '}
                       <span class="quiet">
                         {[w.for && `for ${w.for}`, describeMean(w.score)].filter(Boolean).join(', ')}
                       </span>

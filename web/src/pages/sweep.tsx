@@ -41,7 +41,7 @@ export function SweepPage({ name }: { name: string }) {
       <SweepStatus
         sweep={sweep}
         connection={connection}
-        countsByKind={data ? new Trials(data).countsByKind : []}
+        trials={data && new Trials(data)}
         hasResults={data !== undefined && !isBehind && shownProgress === data.revision.progress}
       />
       {error && <ErrorMessage error={error} />}

@@ -2,7 +2,7 @@
 
 import { type Connection } from '../api/events'
 import { type SweepDetails } from '../api/sweeps'
-import { TrialKind } from '../trials/trials'
+import { TrialKind, type Trials } from '../trials/trials'
 import { useRerenderOnInterval } from '../ui/components'
 import { formatElapsedAndRemaining } from '../ui/elapsed'
 import { formatCount, formatWithCommas } from '../ui/format'
@@ -16,13 +16,13 @@ import { sweepControls } from './sweepactions'
 interface SweepStatusProps {
   sweep: SweepDetails
   connection: Connection
-  countsByKind: number[] // empty until the trials are loaded
+  trials: Trials | undefined // until they are loaded
   hasResults: boolean // whether the page shows the final results of a finished sweep
 }
 
-export function SweepStatus({ sweep, connection, countsByKind, hasResults }: SweepStatusProps) {
-  const renderCount = (kind: number, text: string) =>
-    countsByKind[kind]! > 0 && <span>{`${formatWithCommas(countsByKind[kind]!)} ${text}`}</span>
+export function SweepStatus({ sweep, connection, trials, hasResults }: SweepStatusProps) {
+  const renderCount = (count: number | undefined, text: string) =>
+    count ? <span>{`${formatWithCommas(count)} ${text}`}</span> : null
   return (
     <section class="status">
       <h1 title={sweep.name}>{sweep.name}</h1>
@@ -35,9 +35,10 @@ export function SweepStatus({ sweep, connection, countsByKind, hasResults }: Swe
       <ProgressBar sweep={sweep} />
       {sweep.running > 0 && <span>{sweep.running} running</span>}
       {sweep.failed > 0 && <span class="bad">{sweep.failed} failed</span>}
-      {renderCount(TrialKind.stopped, 'stopped early')}
-      {renderCount(TrialKind.diverged, 'diverged')}
-      {renderCount(TrialKind.noResult, 'with no result')}
+      {renderCount(trials?.countsByKind[TrialKind.stopped], 'stopped early')}
+      {renderCount(trials?.countsByKind[TrialKind.diverged], 'diverged')}
+      {renderCount(trials?.countsByKind[TrialKind.noResult], 'with no result')}
+      {renderCount(trials?.infeasibleCount, 'infeasible')}
       {sweep.reused > 0 && <span>{sweep.reused} reused</span>}
       <ElapsedTime sweep={sweep} lastContact={connection.state === 'gone' ? connection.lastContact : undefined} />
       {sweep.description && <p class="about">{sweep.description}</p>}

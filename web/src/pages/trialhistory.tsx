@@ -53,7 +53,7 @@ export function TrialHistory({ details }: { details: TrialDetails }) {
 
 // describeAttempt says how an attempt has ended. That of a finished trial has the trial's state, which may be "diverged".
 function describeAttempt(attempt: Attempt, details: TrialDetails): string | undefined {
-  if (!attempt.ended) return 'running'
+  if (!attempt.ended) return attempt.started ? 'running' : 'waiting'
   const hasFinishedTrial = attempt === details.attempts[0] && details.trial?.state === 'finished'
   return hasFinishedTrial ? details.state : attempt.message || (attempt.class === 'ok' ? 'exit code 0' : attempt.class)
 }

@@ -147,5 +147,5 @@ export function stateOf(model: SweepModel, row: number): string {
   const kind = model.kinds[row]!
   if (kind === TrialKind.pending) return model.textOf(model.column('state'), row) // it may be waiting on a worker
   if (kind !== TrialKind.finished && kind !== TrialKind.short) return model.kindNames[kind]!
-  return model.isBaseline(row) ? 'baseline' : model.eligible[row] ? 'finished' : 'infeasible'
+  return model.isBaseline(row) ? 'baseline' : model.isInfeasible(row) ? 'infeasible' : 'finished'
 }

@@ -113,6 +113,18 @@ export class Trials {
     })
   }
 
+  // isInfeasible reports whether a trial has a result, but violates a metric constraint.
+  isInfeasible(row: number): boolean {
+    const kind = this.kinds[row]
+    return (kind === TrialKind.finished || kind === TrialKind.short) && !this.eligible[row]
+  }
+
+  get infeasibleCount(): number {
+    return this.derived.get('infeasibleCount', () =>
+      this.kinds.reduce((count, _, row) => count + Number(this.isInfeasible(row)), 0),
+    )
+  }
+
   parametersWithRole(...roles: Column['role'][]): Column[] {
     return this.parameters.filter((c) => roles.includes(c.role))
   }
