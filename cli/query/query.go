@@ -38,6 +38,7 @@ func (a *Runner) FindSweeps(ctx context.Context, cl *home.Client, names []string
 		if err != nil {
 			return nil, err
 		}
+		file.Name = st.Name // a table finds the file of a row by its sweep's name, which --name may have changed
 		set.Files = append(set.Files, file)
 	}
 	return set, nil

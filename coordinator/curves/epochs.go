@@ -85,7 +85,7 @@ func (c *Curves) curvesInEpochs(key trialMetric) (names sweeps.EpochMetrics) {
 	}
 	recorded, err := c.metrics.Summaries(trials[0].LatestAttempt())
 	if err == nil && endsAtLastEpoch(recorded[key.metric]) {
-		all := recorded
+		var all map[string]sweeps.Summary
 		if sizes := c.streamSizes(trials[0].LatestAttempt()); sizes[0]+sizes[1] <= winnerExcerptBytes {
 			all, _, err = c.AllMetricsOf(trials[0])
 		} else { // the status must not parse a long output, so it has only the unlisted metrics that were stored at the attempt's end

@@ -25,6 +25,8 @@ type winner struct {
 	Count    int                `json:"count"` // 0 if no trial has finished; Mean is then the value that Trial has reached
 	Feasible bool               `json:"feasible"`
 	YAML     string             `json:"yaml"`
+	// FrontSize counts the configurations on the Pareto front, if that is the result of the sweep.
+	FrontSize int `json:"front_size,omitempty"`
 	// Score is the result that pages show. Mean and Count are from the trials by which the winner is ranked.
 	Score       analysis.Score        `json:"score"`
 	FreshResult *analysis.FreshResult `json:"fresh,omitempty"`
@@ -69,9 +71,13 @@ func (d *dataset) winners(where string) ([]winner, error) {
 		return nil, err
 	}
 	list := []winner{}
-	overall, metric := ranking.Winner(), analysis.RankedMetric(d.file, nil)
+	overall := ranking.Winner()
 	for _, w := range ranking.Winners() {
-		out := winner{For: w.PartName, Trial: w.Trial.Index, Metric: metric, Mean: w.Score.Value, Feasible: w.Feasible, Score: w.Score, FreshResult: w.Score.FreshResult()}
+		out := winner{For: w.PartName, Trial: w.Trial.Index, Mean: w.Score.Value, Feasible: w.Feasible, Score: w.Score, FreshResult: w.Score.FreshResult()}
+		out.Metric = d.file.Objectives()[0].Name // there is no winner without one
+		if d.file.ParetoObjectives() != nil {
+			out.FrontSize = len(w.Front)
+		}
 		params := w.Trial.Params
 		if w.Configuration != nil {
 			out.Mean = w.Configuration.Mean

@@ -46,8 +46,8 @@ func TestATrialHasTheStateThatItsOwnSweepsWinnerDependsOn(t *testing.T) {
 		"a": "metric: {name: loss}\nmetrics: [{name: acc, goal: maximize}]",
 		"b": "metric: {name: acc, goal: maximize}\nmetric_constraints: [size < 5]",
 	} {
-		write("s.yaml", "name: "+name+"\nmethod: grid\n"+keys+"\ncommand: [sh, DIR/t.sh, '${x}']\nparameters: {x: {values: [1, 2, 3]}}\n")
-		swath("run FILE --http off")
+		write("s.yaml", "name: same\nmethod: grid\n"+keys+"\ncommand: [sh, DIR/t.sh, '${x}']\nparameters: {x: {values: [1, 2, 3]}}\n")
+		swath("run FILE --http off --name " + name)
 	}
 	swath("status a").Want(t, 0).WantStdout(t, "3 finished, 0 failed")
 	o := swath("results --sweeps a,b --columns state --sort sweep,x").Want(t, 0)

@@ -155,6 +155,11 @@ describe('actions and the start page', { concurrency: 3 }, () => {
     const leaderboard = region(page, 'Leaderboard')
     await leaderboard.locator('li[data-group="a"]').getByText('loss 11', { exact: true }).waitFor()
     await leaderboard.locator('li[data-group="c"]').getByText('acc 2', { exact: true }).waitFor()
+
+    const goals = 'metrics: [{name: loss, goal: minimize}, {name: acc, goal: maximize}]'
+    await submit('d', sweepFile('echo loss=$x acc=$x', upTo(2)).replace(/^metric: .*$/m, goals))
+    await page.goto('/sweep/a,d')
+    await page.locator('.winner', { hasText: '2 configurations on the Pareto front' }).waitFor()
   })
 
   test('a rerun resumes a sweep that failures have paused', async (t) => {

@@ -50,6 +50,7 @@ export interface Winner {
   for?: string
   best_trial: number
   metric: string
+  front_size?: number // a multi-objective sweep has a Pareto front instead of a winner
   score: Score
   feasible: boolean
   yaml: string

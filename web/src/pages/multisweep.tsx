@@ -11,7 +11,7 @@ import { type FilteredTrials, useModel, useModelAfterFigures, useSweeps } from '
 import { labelOf } from '../trials/labels'
 import { Trials } from '../trials/trials'
 import { ErrorMessage } from '../ui/components'
-import { formatMetricValue } from '../ui/format'
+import { formatCount, formatMetricValue } from '../ui/format'
 import { Link } from '../ui/link'
 import { Page, loadingPage } from '../ui/page'
 import { ProgressBar, SweepState } from '../ui/sweepstate'
@@ -104,9 +104,16 @@ function SweepWinners({ trials, sweeps, alive }: { trials: Trials; sweeps: Sweep
                   )}
                   {winnersOf(s).map((w) => (
                     <div key={w.best_trial}>
-                      <b>{formatScore(w)}</b> <Link to={trialPagePath(s.name, w.best_trial)}>trial {w.best_trial}</Link>{' '}
+                      {w.front_size ? (
+                        `${formatCount(w.front_size, 'configuration')} on the Pareto front`
+                      ) : (
+                        <>
+                          <b>{formatScore(w)}</b>{' '}
+                          <Link to={trialPagePath(s.name, w.best_trial)}>trial {w.best_trial}</Link>
+                        </>
+                      )}{' '}
                       <span class="quiet">
-                        {[w.for && `for ${w.for}`, describeMean(w.score)].filter(Boolean).join(', ')}
+                        {[w.for && `for ${w.for}`, !w.front_size && describeMean(w.score)].filter(Boolean).join(', ')}
                       </span>
                     </div>
                   ))}
