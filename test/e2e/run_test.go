@@ -300,7 +300,7 @@ esac
 		t.Fatal(err)
 	}
 	home := t.TempDir()
-	harness.RunInProcess(t, "run", file, "--home", home, "--slots", "4").Want(t, 1).WantStdout(t, "9 finished, 1 failed")
+	harness.RunInProcess(t, "run", file, "--home", home, "--slots", "4").Want(t, 1).WantStdout(t, "9 finished (2 with no result), 1 failed")
 	want := map[string]any{"binary": 1.0, "floods": 0.5, "longline": 2.0, "lingers": 3.0, "closes": 4.0, "reads": 5.0, "garbage": 6.0, "cleans": 7.0}
 	for _, r := range harness.ParseRows(t, harness.RunInProcess(t, "results", "hostile", "--home", home, "--format", "jsonl").Want(t, 0)) {
 		how := r.Params["how"].(string)
