@@ -36,7 +36,7 @@ func TestWinnerAndItsModel(t *testing.T) {
 		status int
 		want   string
 	}{
-		{"best", http.StatusOK, `[{"best_trial":0,"mean":0.50`},
+		{"best", http.StatusOK, `[{"best_trial":0,"metric":"loss","mean":0.50`},
 		{"best", http.StatusOK, `"count":2,"feasible":true,"yaml":"lr: 0.1\nnote:`},
 		{"best?where=lr%3C0.1", http.StatusOK, `[{"best_trial":2,`},
 		{"best?where=lr%3E1", http.StatusOK, `[]`},
